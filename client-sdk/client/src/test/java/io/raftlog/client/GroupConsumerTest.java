@@ -303,13 +303,14 @@ class GroupConsumerTest extends BillingGroup {
 
     @Test
     void twoWithOneInstanceIdAreNotTaken() {
-        try (Consumer<String, String> first = member().instanceId("bill-1").build();
-                Consumer<String, String> second = member().instanceId("bill-1").build()) {
+        try (Consumer<String, String> first = member().instanceId("bill-1").build()) {
             settle(4, first);
 
-            assertThatThrownBy(() -> poll(second, 1))
-                    .isInstanceOf(RefusedException.class)
-                    .hasMessageContaining("RL-6007");
+            try (Consumer<String, String> second = member().instanceId("bill-1").build()) {
+                assertThatThrownBy(() -> poll(second, 1))
+                        .isInstanceOf(RefusedException.class)
+                        .hasMessageContaining("RL-6007");
+            }
         }
     }
 
