@@ -32,7 +32,7 @@ class ProcessProperties {
     private static final Duration SOON = Duration.ofSeconds(60);
 
     /** What fails: single calls to nodes and to the coordinator, the processor, members that are removed or close. */
-    @Property(tries = 8, shrinking = ShrinkingMode.OFF)
+    @Property(tries = 20, shrinking = ShrinkingMode.OFF)
     void whateverFailsTheOutputForEachRecordIsSeenOnce(@ForAll long seed) {
         Random random = new Random(seed);
         AtomicBoolean calm = new AtomicBoolean();
@@ -66,6 +66,8 @@ class ProcessProperties {
                 assertThat(members)
                         .allSatisfy(member -> assertThat(member.whenStopped()).isNotDone());
                 members.forEach(Subscription::close);
+                // The last abort of a member may have been lost. Its transaction hides all output after it.
+                model.expireAbandonedTransactions();
                 assertThat(readAll(client))
                         .containsExactlyInAnyOrderElementsOf(IntStream.range(0, RECORDS)
                                 .map(i -> 2 * i)
@@ -83,7 +85,7 @@ class ProcessProperties {
 
     private static int draw(Random random, AtomicBoolean calm) {
         synchronized (random) {
-            return calm.get() ? Integer.MAX_VALUE : random.nextInt(12);
+            return calm.get() ? Integer.MAX_VALUE : random.nextInt(6);
         }
     }
 

@@ -320,6 +320,15 @@ public final class ModelCoordinator implements CoordinatorClient {
         return CompletableFuture.completedFuture(null);
     }
 
+    /** As if the timeout had passed of the transactions that former members left open. */
+    public synchronized void expireAbandonedTransactions() {
+        Map.copyOf(open).forEach((member, transaction) -> {
+            if (!members.containsKey(member)) {
+                abort(transaction);
+            }
+        });
+    }
+
     private Member judge(MemberIdentity identity) {
         Member member = member(identity.memberId());
         require(
