@@ -52,22 +52,36 @@ final class GroupCommits implements OffsetCommits {
     /** Offsets that were not refused are committed. */
     @Override
     public CompletableFuture<Void> commit(Map<OwnedPartition, Long> offsets, boolean rewind) {
-        return commit(offsets, rewind, null);
+        return commit(offsets, (identity, byId) -> coordinator.commit(identity, byId, rewind));
     }
 
-    /** Commits a transaction together with the offsets. See {@link CoordinatorClient#commit}. */
-    CompletableFuture<Void> commit(Map<OwnedPartition, Long> offsets, OpenTransaction transaction) {
-        return commit(offsets, false, transaction);
+    /**
+     * Commits the offsets only if the member has had all their partitions without interruption. One that lost a partition
+     * and got it back has dropped its output, and reads the records again. Its earlier offsets would skip them, and its
+     * earlier transaction would repeat their output.
+     *
+     * @param transaction committed together with the offsets; null if the records have no output
+     */
+    CompletableFuture<Void> commitIfStillHeld(
+            Map<OwnedPartition, Long> offsets, @Nullable OpenTransaction transaction) {
+        return commit(offsets, (identity, byId) -> {
+            if (!offsets.keySet().stream().allMatch(stillHeld)) {
+                return CompletableFuture.failedFuture(new CallFailedException(
+                        Failure.of(ErrorCode.PARTITION_NOT_OWNED, "the member has lost some of " + offsets.keySet())));
+            }
+            return transaction == null
+                    ? coordinator.commit(identity, byId, false)
+                    : coordinator.commit(identity, byId, transaction).thenApply(done -> Map.of());
+        });
     }
 
-    private synchronized CompletableFuture<Void> commit(
-            Map<OwnedPartition, Long> offsets, boolean rewind, @Nullable OpenTransaction transaction) {
+    private synchronized CompletableFuture<Void> commit(Map<OwnedPartition, Long> offsets, Request request) {
         if (offsets.isEmpty()) {
             return last.handle((done, thrown) -> null);
         }
         Map<OwnedPartition, Long> copy = Map.copyOf(offsets);
-        CompletableFuture<Void> committed = last.handle((done, thrown) -> null)
-                .thenCompose(nothing -> new Commit(rewind, transaction).attempt(copy, 1));
+        CompletableFuture<Void> committed =
+                last.handle((done, thrown) -> null).thenCompose(nothing -> new Commit(request).attempt(copy, 1));
         last = committed;
         return committed;
     }
@@ -100,21 +114,24 @@ final class GroupCommits implements OffsetCommits {
         });
     }
 
+    /** One attempt to commit. Returns the partitions that were refused. */
+    private interface Request {
+        CompletableFuture<Map<PartitionId, Failure>> send(MemberIdentity identity, Map<PartitionId, Long> offsets);
+    }
+
     /** One commit, with its retries. */
     private final class Commit {
-        private final boolean rewind;
-        private final @Nullable OpenTransaction transaction;
+        private final Request request;
         private final long deadlineNanos = System.nanoTime() + patience.toNanos();
 
-        Commit(boolean rewind, @Nullable OpenTransaction transaction) {
-            this.rewind = rewind;
-            this.transaction = transaction;
+        Commit(Request request) {
+            this.request = request;
         }
 
         CompletableFuture<Void> attempt(Map<OwnedPartition, Long> offsets, int attempt) {
             Map<PartitionId, Long> byId = new HashMap<>();
             offsets.forEach((partition, offset) -> byId.put(partition.id(), offset));
-            return ask(membership.identity(), offsets.keySet(), byId)
+            return request.send(membership.identity(), byId)
                     .handle((refused, thrown) -> {
                         if (thrown == null) {
                             return settled(offsets, refused, attempt);
@@ -128,20 +145,6 @@ final class GroupCommits implements OffsetCommits {
                         return CompletableFuture.<Void>failedFuture(new CallFailedException(failure));
                     })
                     .thenCompose(result -> result);
-        }
-
-        private CompletableFuture<Map<PartitionId, Failure>> ask(
-                MemberIdentity identity, Collection<OwnedPartition> partitions, Map<PartitionId, Long> offsets) {
-            if (transaction == null) {
-                return coordinator.commit(identity, offsets, rewind);
-            }
-            // A member that was removed, joined again and got the partition back reads it again, too. The output of
-            // both
-            // readings must not be committed.
-            return partitions.stream().allMatch(stillHeld)
-                    ? coordinator.commit(identity, offsets, transaction).thenApply(done -> Map.of())
-                    : CompletableFuture.failedFuture(new CallFailedException(
-                            Failure.of(ErrorCode.PARTITION_NOT_OWNED, "the member has lost some of " + partitions)));
         }
 
         /** The epoch changes with every rebalance; being one behind does not mean that the member is fenced. */

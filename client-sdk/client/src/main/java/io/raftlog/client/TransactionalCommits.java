@@ -101,7 +101,7 @@ final class TransactionalCommits implements OffsetCommits {
         settleDoubt();
         List<EncodedRecord> records = output.before(offsets);
         if (records.isEmpty()) {
-            commits.commit(offsets, false).join();
+            commits.commitIfStillHeld(offsets, null).join();
         } else {
             commit(offsets, records);
         }
@@ -113,7 +113,7 @@ final class TransactionalCommits implements OffsetCommits {
         try {
             send(records, transaction);
             doubtful = offsets;
-            commits.commit(offsets, transaction).join();
+            commits.commitIfStillHeld(offsets, transaction).join();
             doubtful = Map.of();
         } catch (RuntimeException e) {
             // Has no effect if it is committed.

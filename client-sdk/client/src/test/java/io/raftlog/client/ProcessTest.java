@@ -16,7 +16,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -219,6 +221,39 @@ class ProcessTest {
             awaitCommitted(2);
         }
         assertThat(read("booked")).containsExactly("1", "2");
+    }
+
+    @Test
+    void aCommitThatOutlastsItsAssignmentSkipsNoRecord() {
+        pay("1");
+        CompletableFuture<Void> readAgain = new CompletableFuture<>();
+        AtomicInteger calls = new AtomicInteger();
+        // The calls are: start offsets, begin, commit, abort, and the first one of the next commit.
+        UnreliableCoordinator unreliable = new UnreliableCoordinator(coordinator, () -> {
+            int call = calls.incrementAndGet();
+            if (call == 5) {
+                coordinator.expireAll();
+                readAgain.join();
+            }
+            return call == 3 ? UnreliableCoordinator.LOST_REQUEST : Integer.MAX_VALUE;
+        });
+        client.close();
+        client = RoutedClient.connect(cluster.config(), router -> unreliable);
+
+        Subscription running = ledger().process(
+                        (payment, out) -> {
+                            processed.add(payment.value());
+                            if (processed.size() == 2) {
+                                readAgain.complete(null);
+                                throw new IllegalStateException("the application ends here");
+                            }
+                            out.send("booked", payment.key(), payment.value());
+                        },
+                        AT_ONCE);
+
+        assertThatThrownBy(() -> running.whenStopped().join()).hasCauseInstanceOf(HandlerFailedException.class);
+        assertThat(read("booked")).isEmpty();
+        assertThat(coordinator.committed(payments())).isEmpty();
     }
 
     @Test

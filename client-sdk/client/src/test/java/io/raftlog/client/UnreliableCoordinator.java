@@ -20,10 +20,13 @@ import java.util.function.Supplier;
 
 /** A coordinator whose answers about transactions and offsets are sometimes lost, before or after it has obeyed. */
 final class UnreliableCoordinator implements CoordinatorClient {
+    static final int LOST_REQUEST = 0;
+    static final int LOST_ANSWER = 1;
+
     private final ModelCoordinator model;
     private final IntSupplier luck;
 
-    /** @param luck asked before each call: 0 for a lost request, 1 for a lost answer, else neither */
+    /** @param luck asked before each call: {@link #LOST_REQUEST}, {@link #LOST_ANSWER}, else neither */
     UnreliableCoordinator(ModelCoordinator model, IntSupplier luck) {
         this.model = model;
         this.luck = luck;
@@ -31,9 +34,9 @@ final class UnreliableCoordinator implements CoordinatorClient {
 
     private <T> CompletableFuture<T> unreliable(Supplier<CompletableFuture<T>> call) {
         int drawn = luck.getAsInt();
-        if (drawn != 0) {
+        if (drawn != LOST_REQUEST) {
             CompletableFuture<T> answer = call.get();
-            if (drawn != 1) {
+            if (drawn != LOST_ANSWER) {
                 return answer;
             }
         }
