@@ -112,6 +112,11 @@ final class GroupIndex {
         return offsets.of(groupId).containsKey(new Place(topic, partition));
     }
 
+    /** Empty if no such offset is committed. */
+    Optional<UUID> topicIdOf(OffsetCommitKey offset) {
+        return Optional.ofNullable(offsets.of(offset.group()).get(new Place(offset.topic(), offset.partition())));
+    }
+
     /** How many offsets a group has. */
     int offsetCount(String groupId) {
         return offsets.of(groupId).size();

@@ -25,12 +25,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.utils.Time;
@@ -39,6 +42,7 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
+import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 
 /**
  * The operations on groups, applied to the library's shard. {@link CommitRules} are checked atomically with the commit.
@@ -212,9 +216,13 @@ final class GroupOperations {
     CoordinatorResult<Committed, CoordinatorRecord> commitInTransaction(Commit commit, TransactionalProducer producer) {
         Map<PartitionId, Refusal> refused = new HashMap<>();
         List<Offset> accepted = judge(commit, refused);
-        var result = library.commitTransactionalOffset(
+        Map<String, UUID> topicIds = new HashMap<>();
+        accepted.forEach(
+                offset -> topicIds.put(offset.topic(), offset.partition().topicId()));
+        var result = commitInTransaction(
                 new RequestOrigin(commit.origin(), ApiKeys.TXN_OFFSET_COMMIT),
-                KafkaMessages.commit(commit.groupId(), commit.member(), accepted, producer));
+                KafkaMessages.commit(commit.groupId(), commit.member(), accepted, producer),
+                topicIds);
         KafkaMessages.refused(result.response()).ifPresent(refusal -> {
             throw new GroupRefusedException(refusal);
         });
@@ -222,6 +230,18 @@ final class GroupOperations {
             throw new GroupRefusedException(refusal);
         });
         return new CoordinatorResult<>(result.records(), new Committed(Map.of()));
+    }
+
+    /** @param topicIds by name. The library stores none, and takes such an offset for that of any topic of the name */
+    CoordinatorResult<TxnOffsetCommitResponseData, CoordinatorRecord> commitInTransaction(
+            AuthorizableRequestContext origin, TxnOffsetCommitRequestData request, Map<String, UUID> topicIds) {
+        if (!index.exists(request.groupId())) {
+            requireRoomForClassicGroup(request.groupId());
+        }
+        var result = library.commitTransactionalOffset(origin, request);
+        requireRoomForOffsets(request.groupId(), result.records());
+        result.records().forEach(offset -> KafkaMessages.setTopicId(offset, topicIds));
+        return result;
     }
 
     /** Returns the offsets that may be committed, and adds a refusal for each other one. */

@@ -4,9 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.TransactionResult;
 import org.apache.kafka.common.utils.LogContext;
@@ -21,6 +25,8 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorShard;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorShardBuilder;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorTimer;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
+import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
+import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 import org.apache.kafka.timeline.SnapshotRegistry;
 import org.apache.kafka.timeline.TimelineHashMap;
 import org.jspecify.annotations.Nullable;
@@ -98,7 +104,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
                 TimeUnit.MILLISECONDS,
                 true,
                 BEFORE_CLEARING_AGAIN_MS,
-                () -> gone.clear(leftovers.clear()));
+                () -> gone.clear(leftovers.clear(pendingKeys())));
     }
 
     @Override
@@ -139,9 +145,29 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     public void replayEndTransactionMarker(long producerId, short producerEpoch, TransactionResult result) {
         library.replayEndTransactionMarker(producerId, producerEpoch, result);
         List<CoordinatorRecord> records = pending.remove(producerId);
-        if (records != null && result == TransactionResult.COMMIT) {
-            records.forEach(index::replay);
+        if (records == null) {
+            return;
         }
+        Set<UUID> deleted = TopicsImage.deleted(topics);
+        for (CoordinatorRecord record : records) {
+            OffsetCommitKey key = (OffsetCommitKey) record.key();
+            UUID topicId = TopicsImage.uuid(((OffsetCommitValue) record.value().message()).topicId());
+            // The offset of a deleted topic does not replace that of the next topic of its name.
+            if (result == TransactionResult.COMMIT
+                    && (!deleted.contains(topicId) || index.topicIdOf(key).isEmpty())) {
+                index.replay(record);
+            }
+            if (index.topicIdOf(key).filter(deleted::contains).isPresent()) {
+                clearLeftovers();
+            }
+        }
+    }
+
+    private Set<ApiMessage> pendingKeys() {
+        return pending.values().stream()
+                .flatMap(List::stream)
+                .map(CoordinatorRecord::key)
+                .collect(Collectors.toSet());
     }
 
     /** Creates the shard when the runtime asks for it. */

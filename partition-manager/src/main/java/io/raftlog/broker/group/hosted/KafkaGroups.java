@@ -8,8 +8,11 @@ import io.raftlog.common.Futures;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.RegisteredTopic;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
@@ -181,11 +184,13 @@ public final class KafkaGroups {
             RequestContext context, TxnOffsetCommitRequestData request) {
         TxnOffsetCommitRequestData known = request.duplicate().setTopics(new ArrayList<>());
         List<TxnOffsetCommitResponseTopic> unknown = new ArrayList<>();
+        Map<String, UUID> topicIds = new HashMap<>();
         for (TxnOffsetCommitRequestTopic topic : request.topics()) {
-            int partitions = named(topic.name(), Uuid.ZERO_UUID)
-                    .map(found -> found.partitions().size())
-                    .orElse(0);
-            if (topic.partitions().stream().allMatch(partition -> partition.partitionIndex() < partitions)) {
+            Optional<RegisteredTopic> registered = named(topic.name(), Uuid.ZERO_UUID);
+            registered.ifPresent(found -> topicIds.put(found.name(), found.id()));
+            int partitions = registered.map(found -> found.partitions().size()).orElse(0);
+            if (topic.partitions().stream()
+                    .allMatch(one -> one.partitionIndex() >= 0 && one.partitionIndex() < partitions)) {
                 known.topics().add(topic);
             } else {
                 unknown.add(new TxnOffsetCommitResponseTopic()
@@ -202,7 +207,7 @@ public final class KafkaGroups {
         return groups.ask(now -> now.write(
                         "commit-in-transaction",
                         producer,
-                        operations -> operations.library().commitTransactionalOffset(context, known)))
+                        operations -> operations.commitInTransaction(context, known, topicIds)))
                 .thenApply(response -> {
                     response.topics().addAll(unknown);
                     return response;

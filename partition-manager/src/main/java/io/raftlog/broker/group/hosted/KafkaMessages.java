@@ -15,8 +15,10 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -29,6 +31,9 @@ import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommi
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
+import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
+import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 
 /** Converts requests and answers between raftlog's types and the library's. */
 final class KafkaMessages {
@@ -156,5 +161,11 @@ final class KafkaMessages {
                                 refusal(topic.name(), partition.partitionIndex(), partition.errorCode()));
                     }
                 }));
+    }
+
+    /** @param topicIds by name; must have the offset's topic */
+    static void setTopicId(CoordinatorRecord offset, Map<String, UUID> topicIds) {
+        UUID id = Objects.requireNonNull(topicIds.get(((OffsetCommitKey) offset.key()).topic()));
+        ((OffsetCommitValue) offset.value().message()).setTopicId(TopicsImage.uuid(id));
     }
 }

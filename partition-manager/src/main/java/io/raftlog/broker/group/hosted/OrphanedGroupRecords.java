@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorMetadataImage;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
@@ -25,11 +26,18 @@ import org.slf4j.LoggerFactory;
 record OrphanedGroupRecords(GroupIndex index, Supplier<CoordinatorMetadataImage> image) {
     private static final Logger LOG = LoggerFactory.getLogger(OrphanedGroupRecords.class);
 
-    /** Writes tombstones for all of them. */
-    CoordinatorResult<Void, CoordinatorRecord> clear() {
+    /**
+     * Writes tombstones for all of them.
+     *
+     * @param pending keys of the offsets in open transactions, which get none yet. It would remove these offsets too, and
+     *     they may be of the next topic of that name
+     */
+    CoordinatorResult<Void, CoordinatorRecord> clear(Set<ApiMessage> pending) {
         Set<UUID> deleted = TopicsImage.deleted(image.get());
         List<CoordinatorRecord> records = new ArrayList<>();
-        index.offsetsOf(deleted).forEach(offset -> records.add(CoordinatorRecord.tombstone(offset)));
+        index.offsetsOf(deleted).stream()
+                .filter(offset -> !pending.contains(offset))
+                .forEach(offset -> records.add(CoordinatorRecord.tombstone(offset)));
         for (String groupId : index.noted()) {
             boolean gone = !index.exists(groupId);
             for (NoteKey note : index.notes(groupId).keySet()) {

@@ -3,10 +3,12 @@ package io.raftlog.broker.group.hosted;
 import io.raftlog.metadata.GroupRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,11 +27,18 @@ final class PendingRecords {
 
     private static final int PREFIX_BYTES = Short.BYTES + Long.BYTES + Short.BYTES;
 
-    /** A record as its transaction wrote it; the value is null once a later record outside of it has replaced it. */
-    private record Pending(ByteBuffer wrapped, @Nullable ByteBuffer value) {}
+    /**
+     * A record as its transaction wrote it.
+     *
+     * @param value null once a later record outside of its transaction has replaced it
+     * @param order higher for those that were written later
+     */
+    private record Pending(ByteBuffer wrapped, @Nullable ByteBuffer value, long order) {}
 
     /** By producer id, and there by the record's key. */
     private final Map<Long, Map<ByteBuffer, Pending>> open = new HashMap<>();
+
+    private long nextOrder;
 
     static boolean is(ByteBuffer key) {
         return key.remaining() >= PREFIX_BYTES && key.getShort(key.position()) == TYPE;
@@ -67,7 +76,7 @@ final class PendingRecords {
     /** A record that {@link #begin} returned, read from the log. */
     void restore(GroupRecord wrapped) {
         open.computeIfAbsent(producerId(wrapped.key()), none -> new LinkedHashMap<>())
-                .put(keyOf(wrapped.key()), new Pending(wrapped.key(), wrapped.value()));
+                .put(keyOf(wrapped.key()), new Pending(wrapped.key(), wrapped.value(), nextOrder++));
     }
 
     /**
@@ -80,7 +89,8 @@ final class PendingRecords {
         List<GroupRecord> removed = new ArrayList<>();
         for (Map<ByteBuffer, Pending> records : open.values()) {
             if (later.value() != null) {
-                records.computeIfPresent(later.key(), (same, pending) -> new Pending(pending.wrapped(), null));
+                records.computeIfPresent(
+                        later.key(), (same, pending) -> new Pending(pending.wrapped(), null, pending.order()));
             } else if (records.containsKey(later.key())) {
                 removed.add(new GroupRecord(records.remove(later.key()).wrapped(), null));
             }
@@ -95,7 +105,7 @@ final class PendingRecords {
         if (records != null) {
             records.forEach((key, pending) -> {
                 if (committed && pending.value() != null) {
-                    ended.add(new GroupRecord(key, pending.value()));
+                    ended.addAll(commit(key, pending));
                 }
                 ended.add(new GroupRecord(pending.wrapped(), null));
             });
@@ -104,5 +114,22 @@ final class PendingRecords {
             ended.add(new GroupRecord(wrap(producerId, producerEpoch, ByteBuffer.allocate(0)), null));
         }
         return ended;
+    }
+
+    /**
+     * Moves a record to its key. As in Kafka, the one that was written last counts, in whichever order their transactions
+     * end. The next coordinator knows only the order in the log, so later records of the key are written again after it.
+     */
+    private List<GroupRecord> commit(ByteBuffer key, Pending pending) {
+        List<GroupRecord> later = open.values().stream()
+                .flatMap(records -> Stream.ofNullable(records.get(key)))
+                .filter(other -> other.order() > pending.order())
+                .sorted(Comparator.comparingLong(Pending::order))
+                .map(other -> new GroupRecord(other.wrapped(), other.value()))
+                .toList();
+        GroupRecord moved = new GroupRecord(key, pending.value());
+        replace(moved);
+        later.forEach(this::restore);
+        return Stream.concat(Stream.of(moved), later.stream()).toList();
     }
 }

@@ -70,6 +70,20 @@ class MemberTransactionsTest {
     }
 
     @Test
+    void anOffsetOfADeletedTopicIsNotThatOfTheNextOneOfItsName() {
+        beat(member);
+        begin();
+        assertThat(codeOf(commit(Map.of(0, 500L)))).isEmpty();
+        end();
+
+        groups.log.deleteTopic(TOPIC);
+        groups.log.createTopic(TOPIC, 2);
+        groups.settle();
+
+        assertThat(groups.offsets().offsets()).isEmpty();
+    }
+
+    @Test
     void aMemberBeginsOnceTheOutputBeforeIsVisible() {
         beat(member);
         begin();

@@ -1,0 +1,190 @@
+package io.raftlog.broker.group.hosted;
+
+import static io.raftlog.broker.group.hosted.SimulatedGroups.GROUP;
+import static io.raftlog.broker.group.hosted.SimulatedGroups.TOPIC;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.transaction.TransactionCommand;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
+import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
+import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocolCollection;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestTopic;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestTopicCollection;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
+import org.apache.kafka.common.network.ClientInformation;
+import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.RequestContext;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+
+/** For tests that send the requests of Kafka's clients to a coordinator in virtual time. */
+abstract class KafkaGroupRequests {
+    static final short BY_NAME = 9;
+    static final short BY_ID = 10;
+
+    /** Later ones are first given an id, and join with that. */
+    private static final short WITHOUT_KNOWN_MEMBER = 3;
+
+    SimulatedGroups groups = new SimulatedGroups(1);
+    KafkaGroups kafka = new KafkaGroups(groups.coordinator(), groups.log.images);
+
+    void failOver() {
+        groups.failOver(Integer.MAX_VALUE, true);
+        groups.settle();
+        kafka = new KafkaGroups(groups.coordinator(), groups.log.images);
+    }
+
+    void beginTransaction(long producer) {
+        if (groups.log.images.transactions().find("t" + producer).isEmpty()) {
+            groups.log.apply(new TransactionCommand.Begin("t" + producer, 60_000, producer, -1, (short) -1, 0));
+        }
+        groups.log.apply(new TransactionCommand.Enlist("t" + producer, producer, (short) 0, Set.of(), true, 0));
+    }
+
+    void end(long producer, boolean commits) {
+        groups.log.apply(new TransactionCommand.Decide("t" + producer, producer, (short) 0, commits, 0));
+        settled(groups.coordinator().endTransaction(producer, (short) 0, commits));
+        long number = groups.log
+                .images
+                .transactions()
+                .find("t" + producer)
+                .orElseThrow()
+                .number();
+        groups.log.apply(new TransactionCommand.Finished("t" + producer, number, Set.of(), true));
+    }
+
+    Errors commitInTransaction(long producer, long offset) {
+        return commitInTransaction(producer, 0, offset);
+    }
+
+    Errors commitInTransaction(long producer, int partition, long offset) {
+        var response = settled(kafka.commitInTransaction(
+                context(ApiKeys.TXN_OFFSET_COMMIT, (short) 3),
+                new TxnOffsetCommitRequestData()
+                        .setTransactionalId("t" + producer)
+                        .setGroupId(GROUP)
+                        .setProducerId(producer)
+                        .setProducerEpoch((short) 0)
+                        .setTopics(List.of(new TxnOffsetCommitRequestTopic()
+                                .setName(TOPIC)
+                                .setPartitions(List.of(new TxnOffsetCommitRequestPartition()
+                                        .setPartitionIndex(partition)
+                                        .setCommittedOffset(offset)))))));
+        return Errors.forCode(response.topics().get(0).partitions().get(0).errorCode());
+    }
+
+    /** Of a consumer that wants no offset that an open transaction may replace. */
+    Errors errorOfOffset() {
+        return Errors.forCode(offset(true).errorCode());
+    }
+
+    private OffsetFetchResponsePartitions offset(boolean stable) {
+        return offsets(stable).topics().get(0).partitions().get(0);
+    }
+
+    OffsetFetchResponseGroup offsets(boolean stable) {
+        var request = new OffsetFetchRequestGroup()
+                .setGroupId(GROUP)
+                .setTopics(List.of(new OffsetFetchRequestTopics().setName(TOPIC).setPartitionIndexes(List.of(0))));
+        return settled(kafka.offsets(context(ApiKeys.OFFSET_FETCH, BY_NAME), request, stable));
+    }
+
+    void deleteOffset() {
+        var topics = new OffsetDeleteRequestTopicCollection();
+        topics.add(new OffsetDeleteRequestTopic()
+                .setName(TOPIC)
+                .setPartitions(List.of(new OffsetDeleteRequestPartition().setPartitionIndex(0))));
+        var request = new OffsetDeleteRequestData().setGroupId(GROUP).setTopics(topics);
+        var response = settled(kafka.deleteOffsets(context(ApiKeys.OFFSET_DELETE, (short) 0), request));
+        assertThat(response.errorCode()).isEqualTo(Errors.NONE.code());
+    }
+
+    Errors join(String groupId) {
+        return join(groupId, 5_000);
+    }
+
+    Errors join(String groupId, long waitedMs) {
+        var protocols = new JoinGroupRequestProtocolCollection();
+        byte[] subscription = ConsumerProtocol.serializeSubscription(new Subscription(List.of(TOPIC)))
+                .array();
+        protocols.add(new JoinGroupRequestProtocol().setName("range").setMetadata(subscription));
+        var joined = kafka.join(
+                context(ApiKeys.JOIN_GROUP, WITHOUT_KNOWN_MEMBER),
+                new JoinGroupRequestData()
+                        .setGroupId(groupId)
+                        .setProtocolType("consumer")
+                        .setProtocols(protocols)
+                        .setSessionTimeoutMs(10_000)
+                        .setRebalanceTimeoutMs(10_000));
+        groups.settle();
+        groups.advance(waitedMs);
+        return Errors.forCode(settled(joined).errorCode());
+    }
+
+    Uuid id() {
+        RegisteredTopic topic = groups.log.images.latest().topic(TOPIC).orElseThrow();
+        return TopicsImage.uuid(topic.id());
+    }
+
+    Errors commit(short version, String name, Uuid topicId, int partition) {
+        var request = new OffsetCommitRequestData()
+                .setGroupId(GROUP)
+                .setTopics(List.of(new OffsetCommitRequestTopic()
+                        .setName(name)
+                        .setTopicId(topicId)
+                        .setPartitions(List.of(new OffsetCommitRequestPartition()
+                                .setPartitionIndex(partition)
+                                .setCommittedOffset(500)))));
+        var response = settled(kafka.commit(context(ApiKeys.OFFSET_COMMIT, version), request));
+        assertThat(response.topics()).hasSize(1);
+        assertThat(response.topics().get(0).name()).isEqualTo(name);
+        assertThat(response.topics().get(0).topicId()).isEqualTo(topicId);
+        return Errors.forCode(response.topics().get(0).partitions().get(0).errorCode());
+    }
+
+    long committed() {
+        OffsetFetchResponsePartitions offset = offset(false);
+        assertThat(offset.errorCode()).isEqualTo(Errors.NONE.code());
+        return offset.committedOffset();
+    }
+
+    private <T> T settled(CompletableFuture<T> answer) {
+        groups.settle();
+        assertThat(answer).isDone();
+        return answer.join();
+    }
+
+    private static RequestContext context(ApiKeys api, short version) {
+        return new RequestContext(
+                new RequestHeader(api, version, "client", 1),
+                "connection",
+                InetAddress.getLoopbackAddress(),
+                KafkaPrincipal.ANONYMOUS,
+                ListenerName.forSecurityProtocol(SecurityProtocol.PLAINTEXT),
+                SecurityProtocol.PLAINTEXT,
+                ClientInformation.EMPTY,
+                false);
+    }
+}
