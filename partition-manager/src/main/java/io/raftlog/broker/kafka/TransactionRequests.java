@@ -3,6 +3,7 @@ package io.raftlog.broker.kafka;
 import io.raftlog.broker.request.Answer;
 import io.raftlog.broker.transaction.TransactionHandlers;
 import io.raftlog.metadata.transaction.Transaction;
+import io.raftlog.metadata.transaction.Transaction.Phase;
 import io.raftlog.metadata.transaction.TransactionCommand;
 import io.raftlog.metadata.transaction.TransactionCommand.Begin;
 import io.raftlog.metadata.transaction.TransactionCommand.Decide;
@@ -311,12 +312,14 @@ final class TransactionRequests {
                 .transactions()
                 .ofProducer(marker.producerId())
                 .filter(open -> open.partitions().contains(partition.get()))
-                .map(open -> end(open.id(), marker.producerId(), marker.producerEpoch(), false)
-                        .thenApply(reply -> {
-                            Errors error = error(reply, false);
-                            // Then it is decided already.
-                            return error == Errors.CONCURRENT_TRANSACTIONS ? Errors.NONE : error;
-                        }))
+                .map(open -> open.phase() == Phase.ONGOING && open.epoch() != marker.producerEpoch()
+                        ? CompletableFuture.completedFuture(Errors.INVALID_PRODUCER_EPOCH)
+                        : transactions
+                                .gate()
+                                .abort(open, () -> end(open.id(), open.producerId(), open.epoch(), false))
+                                .thenApply(
+                                        refusal -> refusal.map(why -> error(new TransactionReply.Refused(why), false))
+                                                .orElse(Errors.NONE)))
                 .orElseGet(() -> CompletableFuture.completedFuture(Errors.INVALID_TXN_STATE));
     }
 

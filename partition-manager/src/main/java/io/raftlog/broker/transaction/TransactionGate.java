@@ -11,6 +11,7 @@ import io.raftlog.metadata.transaction.TransactionCommand.Enlist;
 import io.raftlog.metadata.transaction.TransactionReply;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -164,6 +165,37 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
     public CompletableFuture<Boolean> ended(List<Transaction> unfinished) {
         return waitUntil(() -> unfinished.stream().anyMatch(this::isUnfinished) ? Optional.empty() : Optional.of(true))
                 .thenApply(Optional::isPresent);
+    }
+
+    /**
+     * Aborts an open transaction in place of its producer, which may commit it at the same moment. The reply to a command
+     * does not tell which came first, so the decision is read from this node's copy.
+     *
+     * @param command sends what aborts the transaction, unless it is decided
+     * @return empty only if the transaction is aborted
+     */
+    public CompletableFuture<Optional<Refusal>> abort(Transaction open, Runnable command) {
+        CompletableFuture<Optional<Transaction>> decided = waitUntil(() -> images.transactions()
+                .find(open.id())
+                .filter(now -> now.number() != open.number() || now.phase() != Phase.ONGOING));
+        if (!decided.isDone()) {
+            command.run();
+        }
+        String transaction = "transaction " + Names.printable(open.id());
+        return decided.thenApply(now ->
+                        now.filter(same -> same.number() == open.number()).orElse(open))
+                .thenApply(now -> switch (now.phase()) {
+                    case PREPARE_ABORT, COMPLETE_ABORT -> Optional.empty();
+                    case PREPARE_COMMIT, COMPLETE_COMMIT ->
+                        Optional.of(Refusal.of(
+                                ErrorCode.INVALID_TRANSACTION_STATE,
+                                transaction + " was not aborted: its producer has committed it"));
+                    case ONGOING, EMPTY ->
+                        Optional.of(new Refusal(
+                                ErrorCode.TIMED_OUT,
+                                "it is not known whether " + transaction + " was aborted",
+                                "see whether it is still open: raftlog transaction list"));
+                });
     }
 
     private boolean isUnfinished(Transaction one) {

@@ -142,14 +142,13 @@ public final class TransactionRequestHandler {
                     "there is no open transaction " + Names.printable(transactionalId),
                     "see those that are open: raftlog transaction list"));
         }
-        // As if another producer with this id had begun: the refusal says that the transaction is being aborted.
-        return begin(transactionalId, Duration.ofMillis(open.get().timeoutMs()))
-                .thenApply(answer -> isEnding(answer)
-                        ? Answer.of(new TransactionalProducer(
-                                transactionalId,
-                                open.get().producerId(),
-                                open.get().epoch()))
-                        : answer);
+        Transaction found = open.get();
+        var producer = new TransactionalProducer(transactionalId, found.producerId(), found.epoch());
+        // As if another producer with this id had begun.
+        return transactions
+                .gate()
+                .abort(found, () -> begin(transactionalId, Duration.ofMillis(found.timeoutMs())))
+                .thenApply(refusal -> refusal.isPresent() ? Answer.refused(refusal.get()) : Answer.of(producer));
     }
 
     /** Those of this group's members, also of former ones, that are open or ending; by this node's copy. */

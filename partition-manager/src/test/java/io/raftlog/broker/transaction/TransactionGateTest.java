@@ -12,9 +12,11 @@ import io.raftlog.metadata.transaction.TransactionReply;
 import io.raftlog.metadata.transaction.TransactionReply.Begun;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -135,6 +137,39 @@ class TransactionGateTest {
                     .isCompletedWithValueMatching(answer -> answer instanceof Answer.Refused<Long> refused
                             && refused.refusal().code() == ErrorCode.UNKNOWN_PARTITION);
         }
+    }
+
+    @Test
+    void anAbortFromOutsideSucceedsIfItComesFirst() {
+        assertThat(abort(this::fence)).isCompletedWithValue(Optional.empty());
+    }
+
+    @Test
+    void anAbortFromOutsideIsRefusedIfTheCommitComesFirst() {
+        var refusal = abort(() -> {
+            next();
+            fence();
+        });
+
+        assertThat(refusal).isCompletedWithValue(Optional.of(ErrorCode.INVALID_TRANSACTION_STATE));
+    }
+
+    @Test
+    void anAbortFromOutsideThatIsNotAppliedHasAnUnknownOutcome() {
+        var refusal = abort(() -> {});
+        alarms.get(0).run();
+
+        assertThat(refusal).isCompletedWithValue(Optional.of(ErrorCode.TIMED_OUT));
+    }
+
+    private CompletableFuture<Optional<ErrorCode>> abort(Runnable applied) {
+        enlist(partition);
+        return gate.abort(log.images.transactions().find("tx").orElseThrow(), applied)
+                .thenApply(refusal -> refusal.map(Refusal::code));
+    }
+
+    private void fence() {
+        log.apply(new TransactionCommand.Begin("tx", 1_000, 8, -1, (short) -1, 0));
     }
 
     private List<Integer> write(short epoch, int batches) {
