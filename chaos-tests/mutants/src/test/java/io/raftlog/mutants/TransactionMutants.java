@@ -102,7 +102,31 @@ final class TransactionMutants {
                     List.of(in(TRANSACTION + "TransactionMarkers", "report")
                             .whole()
                             .isLeftOut()),
-                    markers("COMPLETE_COMMIT")));
+                    markers("COMPLETE_COMMIT")),
+            new Mutant(
+                    "M28-tombstone",
+                    "an offset that was deleted comes back with an open transaction",
+                    List.of(in(HOSTED + "GroupLogPartition", "recordsOf")
+                            .calls(HOSTED + "PendingRecords", "replace")
+                            .becomes(HOSTED + "CoordinatorBugs#ignoresTombstones")),
+                    offsets()),
+            new Mutant(
+                    "M28-order",
+                    "after a failover the offset of the transaction that ended last counts",
+                    List.of(in(HOSTED + "PendingRecords", "commit")
+                            .calls(HOSTED + "PendingRecords", "replace")
+                            .isLeftOut()),
+                    offsets()),
+            new Mutant(
+                    "M28-topic",
+                    "a new topic gets the offsets that transactions committed for a deleted one",
+                    List.of(in(HOSTED + "KafkaMessages", "setTopicId").whole().isLeftOut()),
+                    new Detector(
+                            PARTITION_MANAGER,
+                            HOSTED + "MemberTransactionsTest",
+                            "anOffsetOfADeletedTopicIsNotThatOfTheNextOneOfItsName",
+                            PURE,
+                            "offset=500")));
 
     private TransactionMutants() {}
 
@@ -123,6 +147,15 @@ final class TransactionMutants {
                 "compactionKeepsTheLatestCommittedValueOfEachKey",
                 PURE,
                 says);
+    }
+
+    private static Detector offsets() {
+        return new Detector(
+                PARTITION_MANAGER,
+                HOSTED + "TransactionalOffsetsProperties",
+                "theLastWrittenOfTheCommittedOffsetsCounts",
+                PURE,
+                "after \\[");
     }
 
     private static Detector lateCommit(String test) {

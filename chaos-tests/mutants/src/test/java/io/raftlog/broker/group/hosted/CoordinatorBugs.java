@@ -3,6 +3,7 @@ package io.raftlog.broker.group.hosted;
 import io.raftlog.broker.group.GroupOffsets.Commit;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
+import io.raftlog.metadata.GroupRecord;
 import io.raftlog.metadata.transaction.Transaction.Phase;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.Refusal;
@@ -30,6 +31,11 @@ public final class CoordinatorBugs {
     public static boolean anyPhase(
             GroupLogPartition.OffsetTransactions transactions, long producerId, short producerEpoch, Phase phase) {
         return true;
+    }
+
+    /** Keeps the pending records of a key that is deleted. */
+    public static List<GroupRecord> ignoresTombstones(PendingRecords pending, GroupRecord later) {
+        return later.value() == null ? List.of() : pending.replace(later);
     }
 
     /** Accepts the commit of a fenced member. */
