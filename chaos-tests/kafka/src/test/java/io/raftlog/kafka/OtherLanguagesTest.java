@@ -17,6 +17,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -109,7 +110,8 @@ class OtherLanguagesTest {
             assertThat(clients.readCommitted("receipts"))
                     .extracting(ConsumerRecord::value)
                     .containsExactlyInAnyOrderElementsOf(payments);
-            var committed = admin.listConsumerGroupOffsets("receipts")
+            var committed = admin.listConsumerGroupOffsets(
+                            "receipts", new ListConsumerGroupOffsetsOptions().requireStable(true))
                     .partitionsToOffsetAndMetadata()
                     .get();
             assertThat(committed.values().stream()

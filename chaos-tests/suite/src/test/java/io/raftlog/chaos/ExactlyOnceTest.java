@@ -140,7 +140,9 @@ class ExactlyOnceTest {
 
     private void injectFaults(LocalCluster cluster, RaftlogClient client) throws Exception {
         long end = System.nanoTime() + Duration.ofSeconds(SECONDS).toNanos();
-        for (int fault = random.nextInt(3); System.nanoTime() - end < 0; fault++) {
+        int first = random.nextInt(3);
+        // Each kind at least once, however long one takes.
+        for (int fault = first; fault < first + 3 || System.nanoTime() - end < 0; fault++) {
             pause(500 + random.nextInt(2_000));
             switch (fault % 3) {
                 case 0 -> {

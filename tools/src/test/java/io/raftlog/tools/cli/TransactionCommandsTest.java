@@ -83,7 +83,9 @@ class TransactionCommandsTest {
             await().atMost(DEADLINE)
                     .untilAsserted(
                             () -> assertThat(print("consume", "orders", "-e")).isEqualTo("the next order\n"));
-            assertThat(print("transaction", "list", "-o", "json")).doesNotContain("till-1");
+            await().atMost(DEADLINE)
+                    .untilAsserted(() -> assertThat(print("transaction", "list", "-o", "json"))
+                            .doesNotContain("till-1"));
             assertThat(TestStdio.create().run(onCluster("transaction", "abort", "till-1", "--yes")))
                     .isEqualTo(3);
             assertThatThrownBy(till::commitTransaction).isInstanceOf(ProducerFencedException.class);
@@ -141,8 +143,11 @@ class TransactionCommandsTest {
         assertThat(bench.printed())
                 .containsPattern("30 committed · \\d+ transactions/s · p50 ")
                 .containsPattern("commits of another group · alone p50 .*\n  beside the transactions · p50 ");
-        // Three records in each, and three transactions to warm up.
-        assertThat(print("consume", "bench-6", "-e", "-o", "jsonl").lines()).hasSize(3 * (30 + 3));
+        // Three records in each, and three transactions to warm up. A commit is answered before its markers.
+        await().atMost(DEADLINE)
+                .untilAsserted(() -> assertThat(
+                                print("consume", "bench-6", "-e", "-o", "jsonl").lines())
+                        .hasSize(3 * (30 + 3)));
     }
 
     private static KafkaProducer<String, String> till() {
