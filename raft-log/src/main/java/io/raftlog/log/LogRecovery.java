@@ -203,14 +203,8 @@ final class LogRecovery {
         return indexes;
     }
 
-    /** Indexes to be filled from the log file. A file with aborted transactions is deleted: it may be out of date. */
     private SegmentIndexes emptyIndexes(SegmentFiles files) throws IOException {
-        if (disk.list(directory)
-                .contains(String.valueOf(files.transactionIndex().getFileName()))) {
-            disk.delete(files.transactionIndex());
-            disk.syncDirectory(directory);
-        }
-        return new SegmentIndexes(files.baseOffset(), settings.indexIntervalBytes());
+        return SegmentIndexes.replacing(files, settings.indexIntervalBytes(), disk.list(directory));
     }
 
     /** The part of a segment that is known to be durable, with its indexes. */

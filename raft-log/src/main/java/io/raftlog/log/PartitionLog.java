@@ -301,13 +301,14 @@ public final class PartitionLog implements Closeable {
         disk.delete(segment.path());
         disk.syncDirectory(directory);
         deleteIndexes(segment.files());
+        disk.delete(segment.files().transactionIndex());
         segment.release();
     }
 
+    /** Not that of aborted transactions: if only it were gone after a crash, their records would count as committed. */
     private void deleteIndexes(SegmentFiles files) throws IOException {
         disk.delete(files.offsetIndex());
         disk.delete(files.timeIndex());
-        disk.delete(files.transactionIndex());
     }
 
     /**

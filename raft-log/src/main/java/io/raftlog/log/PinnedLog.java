@@ -84,29 +84,18 @@ public final class PinnedLog implements Closeable {
     }
 
     /**
-     * Reads everything and checks each batch against its CRC.
+     * Reads everything. Checks each batch against its CRC, and the index of aborted transactions against the markers.
      *
      * @param pace asked before each batch is read; the scan ends once it returns false
      * @return whether everything was read
-     * @throws CorruptLogException if a batch is damaged
+     * @throws CorruptLogException if a batch or that index is damaged
      */
     public boolean verify(IoThrottle pace) throws IOException {
         for (int i = 0; i < segments.size(); i++) {
             if (parts.get(i).sizeBytes() > 0
-                    && !verify(segments.get(i), parts.get(i).sizeBytes(), pace)) {
+                    && !segments.get(i).verify(parts.get(i).sizeBytes(), pace)) {
                 return false;
             }
-        }
-        return true;
-    }
-
-    private static boolean verify(Segment segment, int sizeBytes, IoThrottle pace) throws IOException {
-        BatchCursor cursor = segment.scanFrom(segment.baseOffset(), sizeBytes);
-        while (cursor.next()) {
-            if (!pace.allows(cursor.header().sizeInBytes())) {
-                return false;
-            }
-            cursor.requireCrc();
         }
         return true;
     }

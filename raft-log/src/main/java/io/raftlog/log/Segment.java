@@ -3,6 +3,7 @@ package io.raftlog.log;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
+import io.raftlog.log.disk.IoThrottle;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
@@ -258,6 +259,28 @@ public final class Segment {
     public BatchCursor scanFrom(long offset, int limit) throws IOException {
         int from = walk(offset, limit, BatchCursor::position);
         return new BatchCursor(file, path(), from, limit, BatchCursor.SCAN_WINDOW_BYTES);
+    }
+
+    /** See {@link PinnedLog#verify}. There must be a batch below the limit. */
+    boolean verify(int limit, IoThrottle pace) throws IOException {
+        BatchCursor cursor = scanFrom(baseOffset(), limit);
+        TransactionIndex markers = new TransactionIndex();
+        while (cursor.next()) {
+            if (!pace.allows(cursor.header().sizeInBytes())) {
+                return false;
+            }
+            cursor.requireCrc();
+            Optional.ofNullable(cursor.span().aborted()).ifPresent(markers::add);
+        }
+        int differsAt = indexes.abortedBelow(cursor.nextOffset()).mismatch(markers.toBytesBelow(cursor.nextOffset()));
+        if (differsAt >= 0) {
+            throw new CorruptLogException(
+                    files.transactionIndex(),
+                    differsAt,
+                    "does not match the markers in the log file; if no other replica is left, stop the node and delete "
+                            + files.offsetIndex().getFileName());
+        }
+        return true;
     }
 
     /** Runs with a cursor that is positioned before a batch. */

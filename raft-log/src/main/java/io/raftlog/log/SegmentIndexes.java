@@ -13,8 +13,8 @@ import java.util.function.Consumer;
  * A segment's indexes. They are kept in memory; the files are written when the segment is sealed or closed and, up to
  * the checkpoint's offset, at each checkpoint. Each file is written under a temporary name first.
  *
- * <p>The index of aborted transactions has a file only if there are any. It is durable before the other two are
- * written: if these are there and it is not, no transaction was aborted.
+ * <p>The index of aborted transactions gets a file only if there are any. It is durable before the other two are
+ * written, and deleted only with its segment: if these are there and it is not, no transaction was aborted.
  *
  * <p>One writer, any number of readers.
  */
@@ -44,6 +44,14 @@ public final class SegmentIndexes {
         this.transactionsSaved = !transactions.isEmpty();
         this.maxTimestamp = times.lastTimestamp();
         this.maxTimestampOffset = times.lastOffset();
+    }
+
+    /** Indexes to be filled from the log file. Saving them replaces all files that the segment has. */
+    static SegmentIndexes replacing(SegmentFiles files, int intervalBytes, List<String> present) {
+        SegmentIndexes indexes = new SegmentIndexes(files.baseOffset(), intervalBytes);
+        indexes.transactionsSaved =
+                present.contains(String.valueOf(files.transactionIndex().getFileName()));
+        return indexes;
     }
 
     /** Reads the files; empty if one is missing or does not fit a segment that ends before {@code nextOffset}. */
@@ -107,6 +115,11 @@ public final class SegmentIndexes {
     /** See {@link TransactionIndex#overlapping}. */
     boolean abortedIn(long from, long to, Consumer<AbortedTransaction> found) {
         return transactions.overlapping(from, to, found);
+    }
+
+    /** See {@link TransactionIndex#toBytesBelow}. */
+    ByteBuffer abortedBelow(long offset) {
+        return transactions.toBytesBelow(offset);
     }
 
     /** Where to start the search for the batch that contains {@code offset}. */

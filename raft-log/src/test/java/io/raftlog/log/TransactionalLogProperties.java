@@ -2,10 +2,13 @@ package io.raftlog.log;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.log.KeyedLog.Entry;
 import io.raftlog.log.compaction.LogCleaner;
+import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.CrashStates;
+import io.raftlog.log.disk.DiskFile;
 import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.record.Record;
 import io.raftlog.record.RecordBatch;
@@ -67,6 +70,29 @@ class TransactionalLogProperties {
         }
         scenario.check();
         scenario.assertMarkersHaveRecords();
+    }
+
+    @Property(tries = 150)
+    void aDamagedIndexOfAbortedTransactionsIsRebuiltOrFoundByAScrub(@ForAll long seed) throws IOException {
+        Scenario scenario = new Scenario(new Random(seed));
+        while (scenario.log.abortedBelow(scenario.lastStableOffset()).size() < 3) {
+            scenario.step();
+        }
+        scenario.endAll();
+        long end = scenario.log.endOffset();
+        List<AbortedTransaction> aborted = scenario.log.abortedBelow(end);
+        scenario.log.close();
+        Path damaged = scenario.damageIndex();
+        scenario.log = PartitionLog.open(DIRECTORY, SETTINGS, scenario.disk, new CheckpointedExtent(0, end));
+
+        if (scenario.log.abortedBelow(end).equals(aborted)) {
+            scenario.crash(end);
+            scenario.check();
+        } else {
+            assertThatThrownBy(scenario::scrub)
+                    .isInstanceOf(CorruptLogException.class)
+                    .hasMessageContaining(damaged.toString());
+        }
     }
 
     /** A batch as it was written. */
@@ -165,6 +191,11 @@ class TransactionalLogProperties {
         private void truncateSomething() throws IOException {
             log.flush();
             long end = log.endOffset();
+            boolean crashes = random.nextBoolean();
+            if (crashes) {
+                log.saveIndexesBelow(end);
+                disk.syncDirectory(DIRECTORY);
+            }
             long stranger = 99;
             for (int i = random.nextInt(3); i >= 0; i--) {
                 long at = log.endOffset();
@@ -176,6 +207,40 @@ class TransactionalLogProperties {
                 log.flush();
             }
             log.truncateTo(end);
+            if (crashes) {
+                crash(end);
+            }
+        }
+
+        void crash(long checkpointed) throws IOException {
+            disk = CrashStates.of(disk).any(random);
+            log = PartitionLog.open(DIRECTORY, SETTINGS, disk, new CheckpointedExtent(0, checkpointed));
+        }
+
+        /** Deletes an index of aborted transactions, cuts it, or changes a bit of it. */
+        Path damageIndex() throws IOException {
+            List<Map.Entry<Path, byte[]>> indexes = disk.files().entrySet().stream()
+                    .filter(file -> file.getKey().toString().endsWith(".txnindex") && file.getValue().length > 0)
+                    .toList();
+            Map.Entry<Path, byte[]> index = indexes.get(random.nextInt(indexes.size()));
+            byte[] bytes = index.getValue().clone();
+            int at = random.nextInt(bytes.length);
+            bytes[at] ^= 1;
+            disk.delete(index.getKey());
+            if (random.nextInt(4) > 0) {
+                try (DiskFile file = disk.create(index.getKey())) {
+                    file.write(List.of(ByteBuffer.wrap(bytes, 0, random.nextBoolean() ? at : bytes.length)), 0);
+                    file.force();
+                }
+            }
+            disk.syncDirectory(DIRECTORY);
+            return index.getKey();
+        }
+
+        void scrub() throws IOException {
+            try (PinnedLog pinned = log.pin(lastStableOffset())) {
+                assertThat(pinned.verify(bytes -> true)).isTrue();
+            }
         }
 
         private void reopen() throws IOException {
@@ -223,6 +288,7 @@ class TransactionalLogProperties {
             } else {
                 assertThat(seen).isEqualTo(visible);
             }
+            scrub();
         }
 
         /** Reads as Kafka's clients do: from any offset on, with a new list of aborted transactions in each answer. */
