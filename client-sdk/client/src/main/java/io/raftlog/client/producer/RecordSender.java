@@ -204,7 +204,6 @@ public final class RecordSender implements AutoCloseable {
             throw new IllegalStateException("flush and close wait for callbacks, so they cannot be called in one");
         }
         CompletableFuture<Void> done = new CompletableFuture<>();
-        ended.whenComplete((nothing, thrown) -> done.complete(null));
         loop.execute(() -> {
             List<PartitionSender> all = List.copyOf(senders.values());
             AtomicInteger left = new AtomicInteger(all.size() + 1);
@@ -216,7 +215,8 @@ public final class RecordSender implements AutoCloseable {
             all.forEach(sender -> sender.flush(settled));
             settled.run();
         });
-        done.join();
+        // Unlike a callback, this leaves nothing behind in the future that completes only at close.
+        CompletableFuture.anyOf(done, ended).join();
     }
 
     /** Refuses new records, waits until the others are settled, then stops. */
