@@ -155,7 +155,7 @@ public final class Backup {
                         finished.put(id, files);
                         noteNowAndThen();
                     })
-                    .run(first -> folder.link(topic, number, first, into));
+                    .run(topic.compacted(), first -> folder.link(topic, number, first, into));
         } catch (RaftlogException e) {
             if (e.code() != ErrorCode.UNKNOWN_TOPIC) {
                 throw e;

@@ -17,7 +17,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the records of one partition into files, up to its end when this begins.
+ * Copies the records of one partition into files, at least up to its end when this begins.
  *
  * <p>Confined to one thread.
  */
@@ -38,6 +38,9 @@ final class PartitionCopy {
     /** An unanswered read takes half a second. */
     private static final int MANY_UNANSWERED = 10;
 
+    /** How often the copy of a compacted partition goes on to a new end. Producers may be faster than it. */
+    private static final int MOST_EXTENSIONS = 8;
+
     private final Copies copies;
     private final PartitionId id;
     private final String name;
@@ -48,6 +51,7 @@ final class PartitionCopy {
     private @Nullable RecordFileWriter open;
     private long first;
     private long next;
+    private long records;
 
     /** @param name for people */
     PartitionCopy(
@@ -60,22 +64,20 @@ final class PartitionCopy {
         this.progress = progress;
     }
 
-    void run(Linking earlier) throws Exception {
+    void run(boolean compacted, Linking earlier) throws Exception {
         Files.createDirectories(folder);
         first = Workers.answer(copies.firstOffset(id));
         long end = Workers.answer(copies.endOffset(id));
         files.addAll(earlier.from(first));
         next = files.isEmpty() ? first : files.get(files.size() - 1).end();
         try {
-            int unanswered = 0;
-            while (next < end) {
-                ByteBuffer read = read();
-                write(read);
-                listener.copied(read.remaining());
-                unanswered = read.hasRemaining() ? 0 : unanswered + 1;
-                if (unanswered == MANY_UNANSWERED) {
-                    listener.say(name + ": waiting for a transaction to end");
-                }
+            boolean overtaken = copyTo(end) && compacted;
+            for (int i = 0; overtaken && i < MOST_EXTENSIONS; i++) {
+                overtaken = copyTo(Workers.answer(copies.endOffset(id)));
+            }
+            if (overtaken) {
+                listener.say(name + " is compacted, and written faster than it is copied: the backup may lack keys that"
+                        + " were written meanwhile; raise --max-rate");
             }
             finishFile();
         } finally {
@@ -83,6 +85,27 @@ final class PartitionCopy {
                 open.discard();
             }
         }
+    }
+
+    /**
+     * @return whether compaction may have overtaken the copy. It then has removed a record that was not read yet, for one of
+     *     the same key beyond this end. That leaves a gap, and takes longer than one read
+     */
+    private boolean copyTo(long end) throws Exception {
+        long missingBefore = next - records;
+        int reads = 0;
+        int unanswered = 0;
+        while (next < end) {
+            ByteBuffer read = read();
+            reads += read.hasRemaining() ? 1 : 0;
+            write(read);
+            listener.copied(read.remaining());
+            unanswered = read.hasRemaining() ? 0 : unanswered + 1;
+            if (unanswered == MANY_UNANSWERED) {
+                listener.say(name + ": waiting for a transaction to end");
+            }
+        }
+        return reads > 1 && next - records > missingBefore;
     }
 
     private ByteBuffer read() throws Exception {
@@ -109,6 +132,7 @@ final class PartitionCopy {
                 // A batch without records only says that none are missing.
                 if (batch.count() > 0) {
                     fileFor(batch).write(batch);
+                    records += batch.count();
                 }
                 next = batch.nextOffset();
             }
