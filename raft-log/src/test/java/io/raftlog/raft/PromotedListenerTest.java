@@ -74,12 +74,13 @@ class PromotedListenerTest {
             RaftHost joining = hosts.get(3);
             joining.joinGroup(GROUP, before, all.get(3).address());
 
-            hosts.forEach(host -> host.setMembers(GROUP, after));
-
-            await().atMost(DEADLINE)
-                    .until(() -> joining.membership(GROUP)
-                            .filter(known -> known.settled() && known.voters().contains(JOINING))
-                            .isPresent());
+            await().atMost(DEADLINE).until(() -> {
+                // Again and again: the leader gives up if the new member is slow to catch up.
+                hosts.subList(0, 3).forEach(host -> host.setMembers(GROUP, after));
+                return joining.membership(GROUP)
+                        .filter(known -> known.settled() && known.voters().contains(JOINING))
+                        .isPresent();
+            });
             assertThat(slowness.times).hasPositiveValue();
             // If it became leader, it would be this slow each time.
             members.detachAppender(slowness);
