@@ -162,10 +162,19 @@ final class PartitionLogCommandCodec {
             if (in.hasRemaining()) {
                 throw new IllegalArgumentException("partition command with " + in.remaining() + " bytes too many");
             }
+            if (version == VERSION_WITH_TRANSACTIONS && !hasTransactions(command)) {
+                throw new IllegalArgumentException(
+                        "partition command of version " + version + " without a transaction");
+            }
             return command;
         } catch (BufferUnderflowException e) {
             throw new IllegalArgumentException("partition command of " + bytes.remaining() + " bytes is cut short", e);
         }
+    }
+
+    private static boolean hasTransactions(PartitionLogCommand command) {
+        return command instanceof AppendBatches append
+                && append.batches().stream().anyMatch(batch -> batch.transaction() != null);
     }
 
     private static AppendBatches append(byte version, long term, ByteBuffer in) {
