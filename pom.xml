@@ -37,7 +37,7 @@
     <grpc.generator.version>1.83.1</grpc.generator.version>
     <netty.version>4.2.17.Final</netty.version>
     <protobuf.version>4.36.2</protobuf.version>
-    <kafka.version>4.3.1</kafka.version>
+    <kafka.version>4.3.2</kafka.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.6</logback.version>
     <micrometer.version>1.17.3</micrometer.version>
@@ -61,9 +61,11 @@
     <palantir.version>2.103.0</palantir.version>
     <!-- Module tests of heavier modules add to this. -->
     <surefire.argLine>-Xmx1g</surefire.argLine>
-    <!-- Surefire leaves out what is marked @Slow, and properties are tried less often. The profile "full" runs everything. -->
-    <excludedGroups>slow</excludedGroups>
+    <!-- The fast tier: without @Slow and @LongRunning, and with fewer tries. The profiles "full" and "long" are the others. -->
+    <excludedGroups>slow,long</excludedGroups>
     <tries.percent>10</tries.percent>
+    <!-- Of all properties, so that a build fails only for what was changed. Empty for random seeds. -->
+    <raftlog.seed>1</raftlog.seed>
     <!-- Most tests are over before the second compiler is of use: a third less processor time without it. -->
     <surefire.compiler>-XX:TieredStopAtLevel=1</surefire.compiler>
   </properties>
@@ -172,6 +174,11 @@
       </dependency>
       <dependency>
         <groupId>org.apache.kafka</groupId>
+        <artifactId>kafka-group-coordinator-api</artifactId>
+        <version>${kafka.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-coordinator-common</artifactId>
         <version>${kafka.version}</version>
       </dependency>
@@ -218,7 +225,7 @@
       </dependency>
       <dependency>
         <groupId>org.apache.kafka</groupId>
-        <artifactId>connect-file</artifactId>
+        <artifactId>connect-api</artifactId>
         <version>${kafka.version}</version>
       </dependency>
       <dependency>
@@ -388,6 +395,7 @@
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <raftlog.tries.percent>${tries.percent}</raftlog.tries.percent>
+              <raftlog.seed>${raftlog.seed}</raftlog.seed>
             </systemPropertyVariables>
             <!-- Surefire's default patterns silently skip the last two. -->
             <includes>
@@ -536,8 +544,28 @@
       </properties>
     </profile>
     <profile>
-      <!-- All tests, with all tries. Also on when -Dtest names some: these run, slow or not. -->
+      <!-- What CI runs: all tests that are not @LongRunning, with all tries. -->
       <id>full</id>
+      <properties>
+        <excludedGroups>long</excludedGroups>
+        <tries.percent>100</tries.percent>
+        <surefire.compiler/>
+      </properties>
+    </profile>
+    <profile>
+      <!-- The tests that are @LongRunning, and no others. -->
+      <id>long</id>
+      <properties>
+        <groups>long</groups>
+        <raftlog.seed/>
+        <excludedGroups/>
+        <tries.percent>100</tries.percent>
+        <surefire.compiler/>
+      </properties>
+    </profile>
+    <profile>
+      <!-- The tests that -Dtest names run with all tries, whatever their tier. -->
+      <id>named</id>
       <activation>
         <property>
           <name>test</name>

@@ -17,4 +17,14 @@
     <module>kafka</module>
     <module>mutants</module>
   </modules>
+
+  <profiles>
+    <profile>
+      <!-- The other tiers do not download these programs. -->
+      <id>long</id>
+      <modules>
+        <module>programs</module>
+      </modules>
+    </profile>
+  </profiles>
 </project>

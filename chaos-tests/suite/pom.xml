@@ -39,4 +39,14 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <id>full</id>
+      <properties>
+        <!-- These tests relay the traffic between their nodes, and the second compiler would take the time for that. -->
+        <surefire.compiler>-XX:TieredStopAtLevel=1</surefire.compiler>
+      </properties>
+    </profile>
+  </profiles>
 </project>

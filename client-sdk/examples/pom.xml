@@ -27,8 +27,7 @@
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
-      <artifactId>connect-file</artifactId>
-      <scope>runtime</scope>
+      <artifactId>connect-api</artifactId>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>

@@ -14,8 +14,8 @@
       <maxFileSize>10MB</maxFileSize>
     </triggeringPolicy>
     <encoder class="${encoder.${raftlog.log.format:-text}}">
-      <!-- For text alone. -->
-      <pattern>%d{"yyyy-MM-dd'T'HH:mm:ss.SSS'Z'",UTC} %-5level [%thread] %logger{30}: %msg%n%ex</pattern>
+      <!-- For text alone. Messages contain ids that clients choose: none may pose as a record, or control a terminal. -->
+      <pattern>%d{"yyyy-MM-dd'T'HH:mm:ss.SSS'Z'",UTC} %-5level [%thread] %logger{30}: %replace(%replace(%msg){'\n','$0    '}%n%ex){'[\p{Cc}\u202a-\u202e\u2066-\u2069&amp;&amp;[^\n\t]]|\n(?=\d+-\d+-\d+T)','?'}%nopex</pattern>
       <!-- For JSON alone. -->
       <withFormattedMessage>true</withFormattedMessage>
       <withMessage>false</withMessage>

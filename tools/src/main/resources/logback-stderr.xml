@@ -4,7 +4,8 @@
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>
-      <pattern>%d{"yyyy-MM-dd'T'HH:mm:ss.SSS'Z'",UTC} %-5level [%thread] %logger{30}: %msg%n%ex</pattern>
+      <!-- Messages contain ids that clients choose: none may pose as a record, or control a terminal. -->
+      <pattern>%d{"yyyy-MM-dd'T'HH:mm:ss.SSS'Z'",UTC} %-5level [%thread] %logger{30}: %replace(%replace(%msg){'\n','$0    '}%n%ex){'[\p{Cc}\u202a-\u202e\u2066-\u2069&amp;&amp;[^\n\t]]|\n(?=\d+-\d+-\d+T)','?'}%nopex</pattern>
     </encoder>
   </appender>
   <logger name="org.apache.ratis" level="WARN"/>

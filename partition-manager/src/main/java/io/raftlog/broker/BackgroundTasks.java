@@ -151,7 +151,7 @@ final class BackgroundTasks implements AutoCloseable {
                 storage.directory().hasJoined(),
                 new HostedMetadataReplica(consensus.host(), storage.directory(), metadataGroupId, config),
                 other -> consensus.host().peers().look(metadataGroupId, other));
-        ReplicaCapacity capacity = ReplicaCapacity.now();
+        ReplicaCapacity capacity = ReplicaCapacity.now().atMost(config.storage().maxReplicas());
         LOG.info("this node can hold {} replicas: its process may have {}", capacity.replicas(), capacity.limit());
         return new Registration(
                 new MetadataCommand.RegisterNode(

@@ -14,6 +14,7 @@ import io.raftlog.broker.placement.MetadataVoterStatus;
 import io.raftlog.broker.placement.QuarantinedReplicas;
 import io.raftlog.broker.request.MetadataGroup;
 import io.raftlog.broker.request.NodeLevels;
+import io.raftlog.broker.request.QuorumHandler;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.format.Format;
 import io.raftlog.log.disk.LocalDisk;
@@ -52,7 +53,8 @@ record Consensus(
         MetadataFreshness metadataCopies,
         QuarantinedReplicas quarantined,
         Liveness liveness,
-        NodeLevels levels) {
+        NodeLevels levels,
+        QuorumHandler quorum) {
     /** @param leadership called when this node becomes and ceases to be the leader of the metadata group */
     static Consensus start(NodeContext node, Storage storage, MetadataLeadership leadership) throws NodeStartException {
         NodeConfig config = node.config();
@@ -60,17 +62,23 @@ record Consensus(
         UUID metadataGroupId = HostedMetadataGroup.groupIdOf(config.clusterId());
         RaftHost host = node.resources().add(startRaft(node, storage, metadataGroupId, leadership));
         storage.replicas().serveAllBut(host.quarantined().keySet());
-        RaftGroups groups = new HostGroups(host, config.addresses().raftAdvertised());
-        QuarantinedReplicas quarantined = new QuarantinedReplicas(
-                config.nodeId(), storage.directory().raft(), metadataGroupId, groups, images::latest);
         MetadataFreshness metadataCopies =
                 new MetadataFreshness(() -> images.latest().version(), System::nanoTime);
+        GrpcPeers peers = new GrpcPeers(
+                config.clusterId(),
+                config.nodeId(),
+                config.addresses().routes(),
+                node.threads().timer());
+        Liveness liveness = watchPeers(node, host, peers, metadataGroupId, metadataCopies);
+        RaftGroups groups = new HostGroups(
+                host, config.addresses().raftAdvertised(), id -> id != config.nodeId() && liveness.mayLead(id));
+        QuarantinedReplicas quarantined = new QuarantinedReplicas(
+                config.nodeId(), storage.directory().raft(), metadataGroupId, groups, images::latest);
         node.notices().add(quarantined::notices);
         node.notices().add(() -> StaleMetadataNotice.notices(config.nodeId(), metadataCopies));
         node.notices().add(new MetadataVoterStatus(config.nodeId(), metadataGroupId, groups, images::latest)::notices);
         HostedMetadataGroup metadata = new HostedMetadataGroup(
                 host, metadataGroupId, config.foundingNodes(), images::latest, MetadataGroup.TIMEOUT);
-        Liveness liveness = watchPeers(node, host, metadataGroupId, metadataCopies);
         return new Consensus(
                 host,
                 groups,
@@ -79,22 +87,22 @@ record Consensus(
                 metadataCopies,
                 quarantined,
                 liveness,
-                new NodeLevels(id -> id == config.nodeId() ? Format.NEWEST_LEVEL : liveness.newestLevel(id)));
+                new NodeLevels(id -> id == config.nodeId() ? Format.NEWEST_LEVEL : liveness.newestLevel(id)),
+                new QuorumHandler(
+                        () -> groups.status(metadataGroupId),
+                        () -> groups.membership(metadataGroupId),
+                        peers::describeQuorum));
     }
 
     private static Liveness watchPeers(
-            NodeContext node, RaftHost host, UUID metadataGroupId, MetadataFreshness metadataCopies) {
+            NodeContext node, RaftHost host, GrpcPeers peers, UUID metadataGroupId, MetadataFreshness metadataCopies) {
         NodeConfig config = node.config();
         Liveness liveness = node.resources()
                 .add(new Liveness(
                         config.nodeId(),
                         config.timing().liveness(),
                         new HostReplicas(host, metadataGroupId),
-                        new GrpcPeers(
-                                config.clusterId(),
-                                config.nodeId(),
-                                config.addresses().routes(),
-                                node.threads().timer()),
+                        peers,
                         node.clock(),
                         metadataCopies));
         node.monitoring()

@@ -14,6 +14,7 @@ import io.raftlog.broker.kafka.KafkaFront;
 import io.raftlog.broker.liveness.PartitionLeaders;
 import io.raftlog.broker.liveness.PeerLinks;
 import io.raftlog.broker.request.AlterTopicHandler;
+import io.raftlog.broker.request.BatchValidation;
 import io.raftlog.broker.request.ByteBudget;
 import io.raftlog.broker.request.ClusterLevelHandler;
 import io.raftlog.broker.request.CompactionHandler;
@@ -36,10 +37,11 @@ import io.raftlog.broker.request.ServingGate;
 import io.raftlog.broker.request.TopicDescriber;
 import io.raftlog.broker.request.TrimHandler;
 import io.raftlog.broker.schedule.NodeThreads;
+import io.raftlog.broker.schedule.PeriodicTask;
 import io.raftlog.broker.storage.LogMaintenance;
 import io.raftlog.broker.storage.LogPolicies;
-import io.raftlog.broker.transaction.TransactionChores;
 import io.raftlog.broker.transaction.TransactionCommands;
+import io.raftlog.broker.transaction.TransactionExpiration;
 import io.raftlog.broker.transaction.TransactionGate;
 import io.raftlog.broker.transaction.TransactionHandlers;
 import io.raftlog.broker.transaction.TransactionMarkers;
@@ -103,6 +105,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                         node.threads().timer()));
         GroupHandlers groups = GroupHandlers.create(
                 new CoordinatorAccess(config.nodeId(), coordinator, metadata, gate),
+                config.timing().groups(),
                 reads,
                 new GroupConsumptionRate(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime())),
                 new TransactionRequestHandler(transactions, handlers.initProducer(), node.clock()));
@@ -131,7 +134,8 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                                 led(storage.replicas()),
                                 kafkaAddress,
                                 Format.NEWEST_LEVEL),
-                        consensus.liveness()::answerPreVote));
+                        consensus.liveness()::answerPreVote,
+                        consensus.quorum()::local));
         NodeAddress bound = node.resources()
                 .add(Listeners.clients(
                         config,
@@ -175,6 +179,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                         inFlight,
                         gate,
                         storage.space()::refusal,
+                        new BatchValidation(threads.codecs(), limits.inFlightBytes() / 2),
                         new PendingAppends(routing, inFlight, AWAIT_LEADER, threads.timer(), threads.requests()),
                         transactions,
                         node.clock(),
@@ -220,6 +225,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 new CompactionHandler(metadata, logs::maintainer, logs::compactSoon, gate, clock),
                 new MembershipHandler(metadata, gate),
                 new ClusterLevelHandler(consensus.levels(), metadata, gate),
+                consensus.quorum(),
                 node.meter());
     }
 
@@ -263,10 +269,22 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
         TransactionCommands commands = new TransactionCommands(consensus.metadata());
         TransactionMarkers markers =
                 new TransactionMarkers(node.images(), storage.replicas(), coordinator::endTransaction, commands, clock);
+        PeriodicTask marking = node.resources().add(new PeriodicTask("transactions", markers::pass));
+        node.images().listenToTransactions(() -> {
+            if (!node.images().transactions().ending().isEmpty()) {
+                marking.wake();
+            }
+        });
+        marking.wake();
+        var expiration = new TransactionExpiration(node.config().transactions(), clock, System::nanoTime);
         node.resources()
-                .add(new TransactionChores(
-                        node.config().nodeId(), node.images(), consensus.metadata(), commands, markers, clock))
-                .start();
+                .add(new PeriodicTask("transaction-expiration", () -> {
+                    if (consensus.metadata().leaderId() == node.config().nodeId()) {
+                        expiration.propose(node.images().transactions(), commands);
+                    }
+                    return TransactionExpiration.INTERVAL;
+                }))
+                .wake();
         return new TransactionHandlers(
                 commands,
                 new TransactionGate(
@@ -275,7 +293,8 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                         node.threads().timer(),
                         node.threads().requests(),
                         clock),
-                node.images());
+                node.images(),
+                node.config().transactions());
     }
 
     private static PartitionLeaders.Told led(LocalPartitions partitions) {

@@ -32,8 +32,6 @@ record Storage(
         NodeSeeds seeds,
         OpenReplicas replicas) {
     private static final int INDEX_INTERVAL_BYTES = 4 << 10;
-    /** At most 32 MiB: the Raft layer stalls a group beyond twice that. */
-    private static final int IN_FLIGHT_BYTES_PER_PARTITION = 16 << 20;
 
     /** Opens and locks the directory. A replica opens later, with its Raft group. */
     static Storage open(NodeContext node, Function<HaltNotes, FailStop> halting) throws NodeStartException {
@@ -49,7 +47,9 @@ record Storage(
         OpenReplicas replicas = new OpenReplicas(
                 directory,
                 new PartitionReplica.Settings(
-                        config.storage().segmentBytes(), INDEX_INTERVAL_BYTES, IN_FLIGHT_BYTES_PER_PARTITION),
+                        config.storage().segmentBytes(),
+                        INDEX_INTERVAL_BYTES,
+                        config.limits().producersPerPartition()),
                 node.threads().commits(),
                 seeds.from(node.images(), config.addresses().routes(), space::spare),
                 node.meter());

@@ -1,107 +1,117 @@
 package io.raftlog.metadata;
 
 import static org.apache.kafka.common.config.ConfigDef.Range.atLeast;
+import static org.apache.kafka.common.config.ConfigDef.Type.BOOLEAN;
+import static org.apache.kafka.common.config.ConfigDef.Type.INT;
+import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
+import static org.apache.kafka.common.config.ConfigDef.Type.LONG;
 
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigDef.Importance;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.TopicConfig;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Kafka's topic settings that change nothing here, and are taken because tools which were written for Kafka set them: those
- * that ask for what always holds, and those of how Kafka writes its files.
+ * Kafka's topic settings that change nothing here. They are taken with Kafka's ranges, because MirrorMaker and other tools
+ * copy them from topics of Kafka. Only a value that asks for a guarantee which raftlog does not give is refused.
  */
 final class AcceptedConfigs {
+    private static final String FLUSHED = "every record is on disk before it is acknowledged";
+    private static final String FILES = "it tunes how Kafka handles its files";
+    private static final String NO_TIERS = "there is no remote storage";
+    private static final String THROTTLED = "seed.max.bytes.per.second of a node limits all moves of replicas";
+    private static final Pattern REPLICA = Pattern.compile("([0-9]+:[0-9]+)?");
+    private static final ConfigDef.Validator REPLICAS =
+            ConfigDef.LambdaValidator.with(AcceptedConfigs::checkReplicas, () -> "* or PARTITION:NODE,...");
+
+    private static final ConfigDef IGNORED = new ConfigDef();
+
+    static {
+        ignore(TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG, LONG, Long.MAX_VALUE, atLeast(1), FLUSHED);
+        ignore(TopicConfig.FLUSH_MS_CONFIG, LONG, Long.MAX_VALUE, atLeast(0), FLUSHED);
+        ignore(TopicConfig.INDEX_INTERVAL_BYTES_CONFIG, INT, 4096, atLeast(0), FILES);
+        ignore(TopicConfig.SEGMENT_INDEX_BYTES_CONFIG, INT, 10 << 20, atLeast(4), FILES);
+        ignore(TopicConfig.SEGMENT_JITTER_MS_CONFIG, LONG, 0L, atLeast(0), FILES);
+        ignore(TopicConfig.PREALLOCATE_CONFIG, BOOLEAN, false, null, FILES);
+        ignore(TopicConfig.FILE_DELETE_DELAY_MS_CONFIG, LONG, 60_000L, atLeast(0), FILES);
+        ignore(TopicConfig.LOCAL_LOG_RETENTION_MS_CONFIG, LONG, -2L, atLeast(-2), NO_TIERS);
+        ignore(TopicConfig.LOCAL_LOG_RETENTION_BYTES_CONFIG, LONG, -2L, atLeast(-2), NO_TIERS);
+        ignore(TopicConfig.REMOTE_LOG_COPY_DISABLE_CONFIG, BOOLEAN, false, null, NO_TIERS);
+        ignore(TopicConfig.REMOTE_LOG_DELETE_ON_DISABLE_CONFIG, BOOLEAN, false, null, NO_TIERS);
+        ignore("leader.replication.throttled.replicas", LIST, List.of(), REPLICAS, THROTTLED);
+        ignore("follower.replication.throttled.replicas", LIST, List.of(), REPLICAS, THROTTLED);
+        ignore(
+                TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG,
+                BOOLEAN,
+                false,
+                null,
+                "a replica that lacks acknowledged records never leads");
+    }
+
     /** Kept and shown as they were set, and never among what holds for a topic. */
-    static final Set<String> WITHOUT_EFFECT = Set.of(
-            TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG,
-            TopicConfig.FLUSH_MS_CONFIG,
-            TopicConfig.INDEX_INTERVAL_BYTES_CONFIG,
-            TopicConfig.SEGMENT_INDEX_BYTES_CONFIG,
-            TopicConfig.SEGMENT_JITTER_MS_CONFIG,
-            TopicConfig.PREALLOCATE_CONFIG,
-            TopicConfig.FILE_DELETE_DELAY_MS_CONFIG);
+    static final Set<String> WITHOUT_EFFECT = Set.copyOf(IGNORED.names());
 
     private AcceptedConfigs() {}
 
+    private static void ignore(
+            String key, ConfigDef.Type type, Object byDefault, ConfigDef.@Nullable Validator range, String reason) {
+        IGNORED.define(key, type, byDefault, range, Importance.LOW, "Without effect: " + reason + ".");
+    }
+
     static ConfigDef definitions() {
-        ConfigDef definitions = new ConfigDef()
+        return new ConfigDef(IGNORED)
                 .define(
                         TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG,
-                        ConfigDef.Type.INT,
+                        INT,
                         majority(3),
                         atLeast(1),
-                        ConfigDef.Importance.LOW,
+                        Importance.LOW,
                         "Whatever it says, a record is acknowledged once it is on disk on a majority of the replicas: 2 of 3,"
-                                + " 3 of 5. More than the majority is refused.");
-        fixed(
-                definitions,
-                TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG,
-                ConfigDef.Type.BOOLEAN,
-                "false",
-                "a replica that lacks acknowledged records never leads");
-        fixed(
-                definitions,
-                TopicConfig.COMPRESSION_TYPE_CONFIG,
-                ConfigDef.Type.STRING,
-                "producer",
-                "batches are kept as their producers compressed them; set the codec there");
-        fixed(
-                definitions,
-                TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG,
-                ConfigDef.Type.BOOLEAN,
-                "false",
-                "records are on the nodes and nowhere else");
-        withoutEffect(definitions, TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG, ConfigDef.Type.LONG, Long.MAX_VALUE);
-        withoutEffect(definitions, TopicConfig.FLUSH_MS_CONFIG, ConfigDef.Type.LONG, Long.MAX_VALUE);
-        withoutEffect(definitions, TopicConfig.INDEX_INTERVAL_BYTES_CONFIG, ConfigDef.Type.INT, 4096);
-        withoutEffect(definitions, TopicConfig.SEGMENT_INDEX_BYTES_CONFIG, ConfigDef.Type.INT, 10 << 20);
-        withoutEffect(definitions, TopicConfig.SEGMENT_JITTER_MS_CONFIG, ConfigDef.Type.LONG, 0L);
-        withoutEffect(definitions, TopicConfig.PREALLOCATE_CONFIG, ConfigDef.Type.BOOLEAN, false);
-        withoutEffect(definitions, TopicConfig.FILE_DELETE_DELAY_MS_CONFIG, ConfigDef.Type.LONG, 60_000L);
-        return definitions;
+                                + " 3 of 5. A value that asks for more of the topic's replicas is refused.")
+                .define(
+                        TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG,
+                        BOOLEAN,
+                        false,
+                        ConfigDef.LambdaValidator.with(AcceptedConfigs::checkNoRemoteStorage, () -> "false"),
+                        Importance.LOW,
+                        "Records are on the nodes and nowhere else.");
     }
 
-    private static void fixed(ConfigDef definitions, String key, ConfigDef.Type type, String only, String why) {
-        ConfigDef.Validator validator = ConfigDef.LambdaValidator.with(
-                (name, value) -> {
-                    if (!String.valueOf(value).equals(only)) {
-                        throw new ConfigException(name, value, "can only be " + only + ": " + why);
-                    }
-                },
-                () -> only);
-        definitions.define(
-                key,
-                type,
-                only,
-                validator,
-                ConfigDef.Importance.LOW,
-                Character.toUpperCase(why.charAt(0)) + why.substring(1) + ".");
+    private static void checkNoRemoteStorage(String key, Object enabled) {
+        if (enabled.equals(true)) {
+            throw new ConfigException(key, enabled, "can only be false: records are on the nodes and nowhere else");
+        }
     }
 
-    private static void withoutEffect(ConfigDef definitions, String key, ConfigDef.Type type, Object kafkasDefault) {
-        definitions.define(
-                key,
-                type,
-                kafkasDefault,
-                type == ConfigDef.Type.BOOLEAN ? null : atLeast(0),
-                ConfigDef.Importance.LOW,
-                "Taken and shown for Kafka's tools, without effect.");
+    private static void checkReplicas(String key, Object value) {
+        List<?> replicas = (List<?>) value;
+        if (!replicas.equals(List.of("*"))
+                && !replicas.stream()
+                        .allMatch(replica -> REPLICA.matcher(replica.toString()).matches())) {
+            throw new ConfigException(key, value, "must be * or a list of PARTITION:NODE");
+        }
     }
 
     static int majority(int replicationFactor) {
         return replicationFactor / 2 + 1;
     }
 
-    /** More than a majority cannot be promised: records are acknowledged without the others. */
+    /**
+     * More than a majority cannot be promised: records are acknowledged without the others. As in Kafka, a value above the
+     * replication factor means all replicas.
+     */
     static Optional<Refusal> checkInSync(Map<String, String> configs, int replicationFactor) {
         String set = configs.get(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG);
         int majority = majority(replicationFactor);
-        return set == null || Integer.parseInt(set.strip()) <= majority
+        return set == null || Math.min(Integer.parseInt(set.trim()), replicationFactor) <= majority
                 ? Optional.empty()
                 : Optional.of(new Refusal(
                         ErrorCode.INVALID_CONFIG,

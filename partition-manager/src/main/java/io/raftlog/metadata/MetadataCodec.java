@@ -7,8 +7,10 @@ import io.raftlog.format.NewerCommandException;
 import io.raftlog.metadata.transaction.TransactionReply;
 import io.raftlog.metadata.v1.Address;
 import io.raftlog.metadata.v1.AllocateProducerIds;
+import io.raftlog.metadata.v1.AlterGroupConfigs;
 import io.raftlog.metadata.v1.AlterTopic;
 import io.raftlog.metadata.v1.AppendGroupRecords;
+import io.raftlog.metadata.v1.AssignedNodes;
 import io.raftlog.metadata.v1.Barrier;
 import io.raftlog.metadata.v1.ChangeTransactions;
 import io.raftlog.metadata.v1.Command;
@@ -29,6 +31,7 @@ import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -98,6 +101,12 @@ public final class MetadataCodec {
             case DELETE_TOPIC ->
                 new MetadataCommand.DeleteTopic(
                         ByteStrings.uuid(command.getDeleteTopic().getTopicId()));
+            case ALTER_GROUP_CONFIGS ->
+                new MetadataCommand.AlterGroupConfigs(
+                        command.getAlterGroupConfigs().getGroupId(),
+                        command.getAlterGroupConfigs().getSetConfigsMap(),
+                        Set.copyOf(command.getAlterGroupConfigs().getUnsetConfigsList()),
+                        command.getAlterGroupConfigs().getMaxGroups());
             case ALLOCATE_PRODUCER_IDS ->
                 new MetadataCommand.AllocateProducerIds(
                         command.getAllocateProducerIds().getNodeId(),
@@ -224,7 +233,8 @@ public final class MetadataCodec {
                             .setPartitions(command.partitions())
                             .setReplicationFactor(command.replicationFactor())
                             .putAllConfigs(command.configs())
-                            .setCreatedAtMs(command.createdAtMs()));
+                            .setCreatedAtMs(command.createdAtMs())
+                            .addAllAssignments(encodeAssignments(command.assignments())));
         }
 
         @Override
@@ -235,13 +245,24 @@ public final class MetadataCodec {
                             .putAllSetConfigs(command.setConfigs())
                             .addAllUnsetConfigs(command.unsetConfigs())
                             .setPartitions(command.partitions())
-                            .setAcceptKeyOrderBreak(command.acceptKeyOrderBreak()));
+                            .setAcceptKeyOrderBreak(command.acceptKeyOrderBreak())
+                            .addAllAssignments(encodeAssignments(command.assignments())));
         }
 
         @Override
         public Command.Builder deleteTopic(MetadataCommand.DeleteTopic command) {
             return Command.newBuilder()
                     .setDeleteTopic(DeleteTopic.newBuilder().setTopicId(ByteStrings.of(command.topicId())));
+        }
+
+        @Override
+        public Command.Builder alterGroupConfigs(MetadataCommand.AlterGroupConfigs command) {
+            return Command.newBuilder()
+                    .setAlterGroupConfigs(AlterGroupConfigs.newBuilder()
+                            .setGroupId(command.groupId())
+                            .putAllSetConfigs(command.set())
+                            .addAllUnsetConfigs(command.unset())
+                            .setMaxGroups(command.maxGroups()));
         }
 
         @Override
@@ -321,7 +342,8 @@ public final class MetadataCodec {
                 command.getPartitions(),
                 command.getReplicationFactor(),
                 configs(command.getConfigsMap(), format),
-                command.getCreatedAtMs());
+                command.getCreatedAtMs(),
+                decodeAssignments(command.getAssignmentsList()));
     }
 
     private static MetadataCommand decode(AlterTopic command, int format) {
@@ -330,7 +352,18 @@ public final class MetadataCodec {
                 configs(command.getSetConfigsMap(), format),
                 Set.copyOf(command.getUnsetConfigsList()),
                 command.getPartitions(),
-                command.getAcceptKeyOrderBreak());
+                command.getAcceptKeyOrderBreak(),
+                decodeAssignments(command.getAssignmentsList()));
+    }
+
+    private static List<AssignedNodes> encodeAssignments(List<List<Integer>> assignments) {
+        return assignments.stream()
+                .map(nodes -> AssignedNodes.newBuilder().addAllNodeIds(nodes).build())
+                .toList();
+    }
+
+    private static List<List<Integer>> decodeAssignments(List<AssignedNodes> assignments) {
+        return assignments.stream().map(AssignedNodes::getNodeIdsList).toList();
     }
 
     /**

@@ -19,6 +19,7 @@ public sealed interface MetadataCommand
                 MetadataCommand.CreateTopic,
                 MetadataCommand.AlterTopic,
                 MetadataCommand.DeleteTopic,
+                MetadataCommand.AlterGroupConfigs,
                 MetadataCommand.AllocateProducerIds,
                 MetadataCommand.Barrier,
                 MembershipCommand,
@@ -54,17 +55,32 @@ public sealed interface MetadataCommand
         }
     }
 
-    /** @param topicId chosen by the proposer; a command with the same id is a repetition */
+    /**
+     * @param topicId chosen by the proposer; a command with the same id is a repetition
+     * @param assignments the nodes of each partition, the preferred leader first; empty: the cluster chooses them
+     */
     record CreateTopic(
             UUID topicId,
             String name,
             int partitions,
             int replicationFactor,
             Map<String, String> configs,
-            long createdAtMs)
+            long createdAtMs,
+            List<List<Integer>> assignments)
             implements MetadataCommand {
         public CreateTopic {
             configs = Map.copyOf(configs);
+            assignments = assignments.stream().map(List::copyOf).toList();
+        }
+
+        public CreateTopic(
+                UUID topicId,
+                String name,
+                int partitions,
+                int replicationFactor,
+                Map<String, String> configs,
+                long createdAtMs) {
+            this(topicId, name, partitions, replicationFactor, configs, createdAtMs, List.of());
         }
 
         @Override
@@ -73,17 +89,31 @@ public sealed interface MetadataCommand
         }
     }
 
-    /** @param partitions the new number; 0: no change */
+    /**
+     * @param partitions the new number; 0: no change
+     * @param assignments the nodes of each new partition, the preferred leader first; empty: the cluster chooses them
+     */
     record AlterTopic(
             UUID topicId,
             Map<String, String> setConfigs,
             Set<String> unsetConfigs,
             int partitions,
-            boolean acceptKeyOrderBreak)
+            boolean acceptKeyOrderBreak,
+            List<List<Integer>> assignments)
             implements MetadataCommand {
         public AlterTopic {
             setConfigs = Map.copyOf(setConfigs);
             unsetConfigs = Set.copyOf(unsetConfigs);
+            assignments = assignments.stream().map(List::copyOf).toList();
+        }
+
+        public AlterTopic(
+                UUID topicId,
+                Map<String, String> setConfigs,
+                Set<String> unsetConfigs,
+                int partitions,
+                boolean acceptKeyOrderBreak) {
+            this(topicId, setConfigs, unsetConfigs, partitions, acceptKeyOrderBreak, List.of());
         }
 
         @Override
@@ -96,6 +126,32 @@ public sealed interface MetadataCommand
         @Override
         public <R> R match(Cases<R> cases) {
             return cases.deleteTopic(this);
+        }
+    }
+
+    /**
+     * Changes the settings of a group. The proposer has checked them against its own bounds.
+     *
+     * @param maxGroups how many groups may have settings
+     */
+    record AlterGroupConfigs(String groupId, Map<String, String> set, Set<String> unset, int maxGroups)
+            implements MetadataCommand {
+        /** Groups have settings from this cluster level on. */
+        public static final int FIRST_LEVEL = 2;
+
+        public AlterGroupConfigs {
+            set = Map.copyOf(set);
+            unset = Set.copyOf(unset);
+        }
+
+        @Override
+        public int firstLevel() {
+            return FIRST_LEVEL;
+        }
+
+        @Override
+        public <R> R match(Cases<R> cases) {
+            return cases.alterGroupConfigs(this);
         }
     }
 
@@ -206,6 +262,8 @@ public sealed interface MetadataCommand
         R alterTopic(AlterTopic command);
 
         R deleteTopic(DeleteTopic command);
+
+        R alterGroupConfigs(AlterGroupConfigs command);
 
         R allocateProducerIds(AllocateProducerIds command);
 

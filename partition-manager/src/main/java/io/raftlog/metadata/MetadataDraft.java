@@ -37,6 +37,7 @@ final class MetadataDraft {
     private @Nullable Map<PartitionId, List<Integer>> replicas;
 
     private ClusterMembership membership;
+    private GroupConfigs groupConfigs;
     private int level;
     private long nextProducerId;
     private long version;
@@ -47,6 +48,7 @@ final class MetadataDraft {
         topics = new TreeMap<>(before.topics());
         deletedTopics = new HashSet<>(before.deletedTopics());
         membership = before.membership();
+        groupConfigs = before.groupConfigs();
         level = before.level();
         nextProducerId = before.nextProducerId();
         version = before.version();
@@ -132,6 +134,11 @@ final class MetadataDraft {
         version++;
     }
 
+    void configure(GroupConfigs all) {
+        groupConfigs = all;
+        version++;
+    }
+
     void addPartitions(UUID topicId, List<PartitionAssignment> added) {
         RegisteredTopic topic = topic(topicId).orElseThrow();
         RegisteredTopic larger = topic.withMorePartitions(added);
@@ -180,7 +187,8 @@ final class MetadataDraft {
     Decision replied(MetadataReply reply) {
         MetadataImage next = version == before.version()
                 ? before
-                : new MetadataImage(version, level, nodes, membership, topics, deletedTopics, nextProducerId);
+                : new MetadataImage(
+                        version, level, nodes, membership, topics, deletedTopics, groupConfigs, nextProducerId);
         return new Decision(next, reply);
     }
 

@@ -18,7 +18,14 @@ import java.util.stream.Collectors;
 public final class MetadataImage {
     /** The initial state. */
     public static final MetadataImage EMPTY = new MetadataImage(
-            0, 1, Collections.emptySortedMap(), ClusterMembership.NONE, Collections.emptySortedMap(), Set.of(), 1);
+            0,
+            1,
+            Collections.emptySortedMap(),
+            ClusterMembership.NONE,
+            Collections.emptySortedMap(),
+            Set.of(),
+            GroupConfigs.NONE,
+            1);
 
     private final long version;
     private final int level;
@@ -27,6 +34,7 @@ public final class MetadataImage {
     private final SortedMap<String, RegisteredTopic> topics;
     private final Map<UUID, RegisteredTopic> topicsById;
     private final Set<UUID> deletedTopics;
+    private final GroupConfigs groupConfigs;
     private final long nextProducerId;
 
     MetadataImage(
@@ -36,6 +44,7 @@ public final class MetadataImage {
             ClusterMembership membership,
             SortedMap<String, RegisteredTopic> topics,
             Set<UUID> deletedTopics,
+            GroupConfigs groupConfigs,
             long nextProducerId) {
         this.version = version;
         this.level = level;
@@ -45,6 +54,7 @@ public final class MetadataImage {
         this.topicsById = topics.values().stream()
                 .collect(Collectors.toUnmodifiableMap(RegisteredTopic::id, Function.identity()));
         this.deletedTopics = Set.copyOf(deletedTopics);
+        this.groupConfigs = groupConfigs;
         this.nextProducerId = nextProducerId;
     }
 
@@ -93,6 +103,10 @@ public final class MetadataImage {
         return deletedTopics;
     }
 
+    public GroupConfigs groupConfigs() {
+        return groupConfigs;
+    }
+
     /** The first producer id that is not allocated yet. */
     public long nextProducerId() {
         return nextProducerId;
@@ -107,6 +121,7 @@ public final class MetadataImage {
                 && membership.equals(that.membership)
                 && topics.equals(that.topics)
                 && deletedTopics.equals(that.deletedTopics)
+                && groupConfigs.equals(that.groupConfigs)
                 && nextProducerId == that.nextProducerId;
     }
 
@@ -118,6 +133,7 @@ public final class MetadataImage {
     @Override
     public String toString() {
         return "version " + version + ", level " + level + ": nodes " + nodes.values() + ", " + membership + ", topics "
-                + topics.values() + ", deleted " + deletedTopics + ", next producer id " + nextProducerId;
+                + topics.values() + ", deleted " + deletedTopics + ", " + groupConfigs + ", next producer id "
+                + nextProducerId;
     }
 }

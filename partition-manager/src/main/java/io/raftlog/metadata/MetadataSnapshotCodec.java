@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.v1.Snapshot;
+import io.raftlog.metadata.v1.SnapshotGroupConfigs;
 import io.raftlog.metadata.v1.SnapshotGroupRecord;
 import io.raftlog.metadata.v1.SnapshotNode;
 import io.raftlog.metadata.v1.SnapshotPartition;
@@ -14,6 +15,7 @@ import io.raftlog.raft.EntryPosition;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -33,6 +35,10 @@ final class MetadataSnapshotCodec {
         image.nodes().values().forEach(node -> builder.addNodes(encode(node)));
         image.topics().values().forEach(topic -> builder.addTopics(encode(topic)));
         image.deletedTopics().stream().sorted().map(ByteStrings::of).forEach(builder::addDeletedTopics);
+        image.groupConfigs()
+                .byGroup()
+                .forEach((groupId, configs) -> builder.addGroupConfigs(
+                        SnapshotGroupConfigs.newBuilder().setGroupId(groupId).putAllConfigs(new TreeMap<>(configs))));
         encode(snapshot.groups(), builder);
         snapshot.transactions().stream()
                 .sorted(Comparator.comparing(Transaction::id))
@@ -60,6 +66,9 @@ final class MetadataSnapshotCodec {
         snapshot.getNodesList().forEach(node -> nodes.put(node.getNodeId(), decode(node)));
         var topics = new TreeMap<String, RegisteredTopic>();
         snapshot.getTopicsList().forEach(topic -> topics.put(topic.getName(), decode(topic)));
+        var groupConfigs = new TreeMap<String, Map<String, String>>();
+        snapshot.getGroupConfigsList()
+                .forEach(group -> groupConfigs.put(group.getGroupId(), Map.copyOf(group.getConfigsMap())));
         var senders = new LinkedHashMap<Long, Long>();
         snapshot.getTransactionSendersList().forEach(sender -> senders.put(sender.getSender(), sender.getNumber()));
         return new MetadataSnapshot(
@@ -73,6 +82,7 @@ final class MetadataSnapshotCodec {
                         snapshot.getDeletedTopicsList().stream()
                                 .map(ByteStrings::uuid)
                                 .collect(Collectors.toSet()),
+                        new GroupConfigs(groupConfigs),
                         snapshot.getNextProducerId()),
                 decodeGroups(snapshot),
                 snapshot.getTransactionsList().stream()

@@ -109,6 +109,15 @@ public final class MetadataState {
         }
 
         @Override
+        public Decision alterGroupConfigs(MetadataCommand.AlterGroupConfigs command) {
+            MetadataDraft draft = draft();
+            return image.groupConfigs().refusal(command).map(draft::refused).orElseGet(() -> {
+                draft.configure(image.groupConfigs().after(command));
+                return draft.done();
+            });
+        }
+
+        @Override
         public Decision allocateProducerIds(MetadataCommand.AllocateProducerIds command) {
             MetadataDraft draft = draft();
             if (command.count() < 1 || command.count() > MAX_PRODUCER_ID_BLOCK) {

@@ -21,10 +21,10 @@ public record RegisteredNode(
         NodeAddress raftAddress,
         int maxReplicas,
         String replicaLimit) {
-    /** How many replicas may be placed on it: the general limit, or the node's own if that is lower. */
+    private static final int ASSUMED_MAX_REPLICAS = 1_000;
+
+    /** How many replicas may be placed on it. */
     int mostReplicas() {
-        return maxReplicas == 0
-                ? TopicRules.MAX_REPLICAS_PER_NODE
-                : Math.min(maxReplicas, TopicRules.MAX_REPLICAS_PER_NODE);
+        return maxReplicas == 0 ? ASSUMED_MAX_REPLICAS : maxReplicas;
     }
 }

@@ -1,6 +1,8 @@
 package io.raftlog.metadata;
 
 import io.raftlog.model.PartitionId;
+import io.raftlog.record.BatchRules;
+import io.raftlog.record.RecordBatch;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -50,17 +52,24 @@ public record RegisteredTopic(
 
     /** Largest batch that the topic takes, in bytes. */
     public int maxMessageBytes() {
-        return TopicConfigs.maxMessageBytes(configs);
+        return Math.min(BatchConfigs.maxMessageBytes(configs), RecordBatch.MAX_BYTES);
     }
 
-    /** Whether the leader gives new records their timestamps. */
-    public boolean hasLogAppendTime() {
-        return TopicConfigs.hasLogAppendTime(configs);
-    }
-
-    /** How far the timestamps of new records may be from the current time. */
-    public TimestampLimits timestampLimits() {
-        return TopicConfigs.timestampLimits(configs);
+    /**
+     * What the topic requires of a batch that arrives now.
+     *
+     * @param earliestMs the lower bound of the current time
+     * @param latestMs the upper bound of the current time
+     */
+    public BatchRules batchRules(long earliestMs, long latestMs) {
+        TimestampLimits limits = TopicConfigs.timestampLimits(configs);
+        return new BatchRules(
+                maxMessageBytes(),
+                BatchConfigs.maxDecompressedMessageBytes(configs),
+                isCompacted(),
+                TopicConfigs.hasLogAppendTime(configs),
+                timestamp -> limits.check(name, timestamp, earliestMs, latestMs),
+                BatchConfigs.compression(configs));
     }
 
     /** Whether old segments are deleted by age or size. */
@@ -71,6 +80,11 @@ public record RegisteredTopic(
     /** Whether the topic is compacted by key, so that every record needs a key. */
     public boolean isCompacted() {
         return TopicConfigs.isCompacted(configs);
+    }
+
+    /** Whether its {@code cleanup.policy} is {@code compact} without {@code delete}. */
+    public boolean isOnlyCompacted() {
+        return isCompacted() && !TopicConfigs.hasRetention(configs);
     }
 
     RegisteredTopic withConfigs(SortedMap<String, String> newConfigs) {

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Chooses the nodes of new partitions: among those with free capacity, the ones with the fewest replicas, in turn if
@@ -51,11 +52,15 @@ final class ReplicaPlacement {
     /**
      * Places one partition after the other, each with regard to those before it. At least {@code replicationFactor}
      * nodes must exist.
+     *
+     * @param assignments the nodes that the creator has chosen for each partition; empty if it has not
      */
-    List<PartitionAssignment> place(int partitions, int replicationFactor) {
+    List<PartitionAssignment> place(int partitions, int replicationFactor, List<List<Integer>> assignments) {
         List<PartitionAssignment> placed = new ArrayList<>();
         for (int i = 0; i < partitions; i++) {
-            PartitionAssignment assignment = placeOne(replicationFactor);
+            PartitionAssignment assignment = assignments.isEmpty()
+                    ? placeOne(replicationFactor)
+                    : complete(assignments.get(i), replicationFactor);
             count(assignment);
             chosen.addAll(assignment.replicas());
             placed.add(assignment);
@@ -72,29 +77,37 @@ final class ReplicaPlacement {
     }
 
     private static Refusal refusal(int nodeId, Load load) {
-        String message =
-                "node " + nodeId + " would hold " + load.replicas + " replicas, more than " + load.mostReplicas;
-        return load.mostReplicas == TopicRules.MAX_REPLICAS_PER_NODE
-                ? new Refusal(ErrorCode.LIMIT_EXCEEDED, message, "ask for fewer partitions, or delete unused topics")
-                : new Refusal(
-                        ErrorCode.LIMIT_EXCEEDED,
-                        message + ": its process may have no more than "
-                                + (load.limit.isEmpty() ? "its open files, threads or memory allow" : load.limit),
-                        "raise that limit and start the node again, or ask for fewer partitions");
+        return new Refusal(
+                ErrorCode.LIMIT_EXCEEDED,
+                "node " + nodeId + " would hold " + load.replicas + " replicas, more than " + load.mostReplicas
+                        + ": its process may have no more than "
+                        + (load.limit.isEmpty() ? "its open files, threads or memory allow" : load.limit),
+                "raise that limit and start the node again, or ask for fewer partitions");
     }
 
     private Load load(int nodeId) {
         return Objects.requireNonNull(loads.get(nodeId));
     }
 
-    private PartitionAssignment placeOne(int replicationFactor) {
-        List<Map.Entry<Integer, Load>> next = new ArrayList<>(loads.entrySet().stream()
+    private Stream<Map.Entry<Integer, Load>> byLoad() {
+        return loads.entrySet().stream()
                 .sorted(Comparator.comparing((Map.Entry<Integer, Load> node) ->
                                 node.getValue().isFull())
                         .thenComparingInt(node -> node.getValue().replicas)
-                        .thenComparingInt(node -> node.getValue().chosenAt))
+                        .thenComparingInt(node -> node.getValue().chosenAt));
+    }
+
+    /** An even number of assigned nodes is one more or one less than the replication factor. */
+    private PartitionAssignment complete(List<Integer> assigned, int replicationFactor) {
+        return new PartitionAssignment(Stream.concat(assigned.stream(), byLoad().map(Map.Entry::getKey))
+                .distinct()
                 .limit(replicationFactor)
                 .toList());
+    }
+
+    private PartitionAssignment placeOne(int replicationFactor) {
+        List<Map.Entry<Integer, Load>> next =
+                new ArrayList<>(byLoad().limit(replicationFactor).toList());
         next.sort(Comparator.comparingInt((Map.Entry<Integer, Load> node) -> node.getValue().leaderships)
                 .thenComparingInt(node -> node.getValue().ledAt));
         return new PartitionAssignment(next.stream().map(Map.Entry::getKey).toList());

@@ -2,11 +2,8 @@ package io.raftlog.metadata;
 
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
-import io.raftlog.record.Record;
-import io.raftlog.record.RecordBatch;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.stream.StreamSupport;
 
 /**
  * How far the timestamps of records may be from the current time when they are appended, as Kafka's settings of the
@@ -21,30 +18,19 @@ import java.util.stream.StreamSupport;
 public record TimestampLimits(long beforeMaxMs, long afterMaxMs) {
     static final TimestampLimits NONE = new TimestampLimits(Long.MAX_VALUE, Long.MAX_VALUE);
 
-    /** Whether every record must be checked, and not only the largest timestamp, which is in the batch header. */
-    public boolean limitAge() {
-        return beforeMaxMs != Long.MAX_VALUE;
-    }
-
     /**
-     * Why a topic refuses a batch; empty if it accepts it.
+     * Why a topic refuses a record with this timestamp; empty if it accepts it.
      *
      * @param earliestMs the lower bound of the current time
      * @param latestMs the upper bound of the current time
      */
-    public Optional<Refusal> check(String topic, RecordBatch batch, long earliestMs, long latestMs) {
-        if (batch.maxTimestamp() - latestMs > afterMaxMs) {
-            return Optional.of(refusal(topic, batch.maxTimestamp(), latestMs, "after", afterMaxMs));
+    public Optional<Refusal> check(String topic, long timestamp, long earliestMs, long latestMs) {
+        if (timestamp - latestMs > afterMaxMs) {
+            return Optional.of(refusal(topic, timestamp, latestMs, "after", afterMaxMs));
         }
-        if (!limitAge()) {
-            return Optional.empty();
-        }
-        return StreamSupport.stream(
-                        batch.records(RecordBatch.MAX_UNCOMPRESSED_BYTES).spliterator(), false)
-                .map(Record::timestamp)
-                .filter(timestamp -> timestamp != RecordBatch.NO_TIMESTAMP && earliestMs - timestamp > beforeMaxMs)
-                .findFirst()
-                .map(timestamp -> refusal(topic, timestamp, earliestMs, "before", beforeMaxMs));
+        return earliestMs - timestamp > beforeMaxMs
+                ? Optional.of(refusal(topic, timestamp, earliestMs, "before", beforeMaxMs))
+                : Optional.empty();
     }
 
     private static Refusal refusal(String topic, long timestamp, long nowMs, String side, long limitMs) {

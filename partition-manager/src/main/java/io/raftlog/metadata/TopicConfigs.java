@@ -6,21 +6,21 @@ import static org.apache.kafka.common.config.ConfigDef.Range.between;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.record.RecordBatch;
-import java.util.Arrays;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
  * The settings that a topic may have, under Kafka's names: those that this version acts on, and {@link AcceptedConfigs those}
- * that change nothing.
+ * that change nothing. They are defined here and not taken from Kafka's jar, because all replicas of the metadata must decide
+ * alike whichever jar they have.
  */
 public final class TopicConfigs {
     /** The values of {@code cleanup.policy}; both can be set. */
@@ -30,20 +30,14 @@ public final class TopicConfigs {
 
     private static final String CREATE_TIME = "CreateTime";
     private static final String LOG_APPEND_TIME = "LogAppendTime";
-    private static final int LEAST_MAX_MESSAGE_BYTES = 1024;
+    /** The longest string of Kafka's protocol. A longer value would fail each DescribeConfigs that includes its topic. */
+    private static final int MAX_VALUE_BYTES = Short.MAX_VALUE;
+
     private static final int MIB = 1024 * 1024;
     private static final long HOUR_MS = 60L * 60 * 1000;
     private static final long DAY_MS = 24 * HOUR_MS;
 
-    private static final ConfigDef DEFINITIONS = AcceptedConfigs.definitions()
-            .define(
-                    TopicConfig.MAX_MESSAGE_BYTES_CONFIG,
-                    ConfigDef.Type.INT,
-                    RecordBatch.DEFAULT_MAX_BYTES,
-                    between(LEAST_MAX_MESSAGE_BYTES, RecordBatch.MAX_BYTES),
-                    ConfigDef.Importance.MEDIUM,
-                    "Largest record batch, in bytes as sent (after compression), that the topic takes. At most 8 MiB."
-                            + " Large batches delay other partitions' records on the same connections and disks.")
+    private static final ConfigDef DEFINITIONS = BatchConfigs.define(AcceptedConfigs.definitions())
             .define(
                     TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG,
                     ConfigDef.Type.STRING,
@@ -54,14 +48,13 @@ public final class TopicConfigs {
                             + " gives all records of a batch the time at which it appends them.")
             .define(
                     TopicConfig.CLEANUP_POLICY_CONFIG,
-                    ConfigDef.Type.STRING,
-                    DELETE,
-                    ConfigDef.LambdaValidator.with(
-                            TopicConfigs::checkPolicy, () -> "delete, compact, or compact,delete"),
+                    ConfigDef.Type.LIST,
+                    List.of(DELETE),
+                    ConfigDef.ValidList.in(COMPACT, DELETE),
                     ConfigDef.Importance.MEDIUM,
                     "How old records are removed. delete: whole segments are deleted by retention.ms and"
                             + " retention.bytes. compact: only the newest record of each key is kept. Both:"
-                            + " compact,delete.")
+                            + " compact,delete. Empty: all records are kept.")
             .define(
                     TopicConfig.RETENTION_MS_CONFIG,
                     ConfigDef.Type.LONG,
@@ -74,18 +67,17 @@ public final class TopicConfigs {
                     TopicConfig.RETENTION_BYTES_CONFIG,
                     ConfigDef.Type.LONG,
                     -1L,
-                    atLeast(-1),
                     ConfigDef.Importance.MEDIUM,
                     "How many bytes each partition keeps at least, under cleanup.policy delete. The oldest segments"
-                            + " are deleted while the others still have that many. -1: no limit.")
+                            + " are deleted while the others still have that many. Negative: no limit.")
             .define(
                     TopicConfig.SEGMENT_BYTES_CONFIG,
                     ConfigDef.Type.INT,
                     128 * MIB,
-                    between(MIB, 1024 * MIB),
+                    atLeast(MIB),
                     ConfigDef.Importance.MEDIUM,
-                    "Size at which a partition's log starts a new segment file. Only whole segments are deleted or"
-                            + " compacted, never the active one.")
+                    "Size at which a partition's log starts a new segment file; it does so at 1 GiB at the latest."
+                            + " Only whole segments are deleted or compacted, never the active one.")
             .define(
                     TopicConfig.SEGMENT_MS_CONFIG,
                     ConfigDef.Type.LONG,
@@ -153,18 +145,6 @@ public final class TopicConfigs {
             TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG,
             TopicConfig.MIN_CLEANABLE_DIRTY_RATIO_CONFIG);
 
-    /** Keys of Kafka's that people will try; the refusal tells them that the key is right and the version is not. */
-    private static final Set<String> NOT_YET = Set.of(
-            TopicConfig.COMPRESSION_GZIP_LEVEL_CONFIG,
-            TopicConfig.COMPRESSION_LZ4_LEVEL_CONFIG,
-            TopicConfig.COMPRESSION_ZSTD_LEVEL_CONFIG,
-            TopicConfig.LOCAL_LOG_RETENTION_MS_CONFIG,
-            TopicConfig.LOCAL_LOG_RETENTION_BYTES_CONFIG);
-
-    /** What {@code kafka-reassign-partitions --throttle} sets first. */
-    private static final Set<String> MOVE_LIMITS =
-            Set.of("leader.replication.throttled.replicas", "follower.replication.throttled.replicas");
-
     private TopicConfigs() {}
 
     /** Type, default, range and meaning of every key. */
@@ -189,11 +169,12 @@ public final class TopicConfigs {
     }
 
     /** Why these cannot be a topic's settings; empty if they can. */
-    static Optional<Refusal> check(Map<String, String> configs, int replicationFactor) {
-        for (String key : new TreeMap<>(configs).keySet()) {
-            Optional<Refusal> unknown = checkKey(key);
-            if (unknown.isPresent()) {
-                return unknown;
+    public static Optional<Refusal> check(Map<String, String> configs, int replicationFactor) {
+        for (Map.Entry<String, String> config : new TreeMap<>(configs).entrySet()) {
+            Optional<Refusal> refusal =
+                    checkKey(config.getKey()).or(() -> checkSize(config.getKey(), config.getValue()));
+            if (refusal.isPresent()) {
+                return refusal;
             }
         }
         try {
@@ -202,6 +183,15 @@ public final class TopicConfigs {
         } catch (ConfigException e) {
             return Optional.of(Refusal.of(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage())));
         }
+    }
+
+    private static Optional<Refusal> checkSize(String key, String value) {
+        return value.getBytes(StandardCharsets.UTF_8).length <= MAX_VALUE_BYTES
+                ? Optional.empty()
+                : Optional.of(new Refusal(
+                        ErrorCode.INVALID_CONFIG,
+                        "the value of " + key + " has more than " + MAX_VALUE_BYTES + " bytes",
+                        "use a shorter one"));
     }
 
     private static Optional<Refusal> checkLags(Map<String, Object> values) {
@@ -215,33 +205,11 @@ public final class TopicConfigs {
                                 + TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG + " " + most));
     }
 
-    private static void checkPolicy(String key, Object value) {
-        Set<String> policies = policies(String.valueOf(value));
-        if (policies.isEmpty() || !Set.of(DELETE, COMPACT).containsAll(policies)) {
-            throw new ConfigException(key, value, "must be delete, compact, or compact,delete");
-        }
-    }
-
-    /** The policies in a value of {@code cleanup.policy}. */
-    private static Set<String> policies(String value) {
-        return Arrays.stream(value.split(",", -1)).map(String::strip).collect(Collectors.toUnmodifiableSet());
-    }
-
     static Optional<Refusal> checkKey(String key) {
         if (DEFINITIONS.names().contains(key)) {
             return Optional.empty();
         }
         String supported = "supported: " + String.join(", ", DEFINITIONS.names());
-        if (NOT_YET.contains(key)) {
-            return Optional.of(new Refusal(
-                    ErrorCode.INVALID_CONFIG, "topic config " + key + " is not supported in this version", supported));
-        }
-        if (MOVE_LIMITS.contains(key)) {
-            return Optional.of(new Refusal(
-                    ErrorCode.INVALID_CONFIG,
-                    "topic config " + key + " is not supported: a move of replicas has no limit of its own",
-                    "leave out --throttle; seed.max.bytes.per.second in each node's configuration limits all moves"));
-        }
         List<String> close = DidYouMean.closest(key, DEFINITIONS.names());
         return Optional.of(new Refusal(
                 ErrorCode.INVALID_CONFIG,
@@ -249,14 +217,9 @@ public final class TopicConfigs {
                 close.isEmpty() ? supported : "did you mean " + close.get(0)));
     }
 
-    static int maxMessageBytes(Map<String, String> configs) {
-        String set = configs.get(TopicConfig.MAX_MESSAGE_BYTES_CONFIG);
-        return set == null ? RecordBatch.DEFAULT_MAX_BYTES : Integer.parseInt(set.strip());
-    }
-
     static boolean hasLogAppendTime(Map<String, String> configs) {
         return configs.getOrDefault(TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG, CREATE_TIME)
-                .strip()
+                .trim()
                 .equals(LOG_APPEND_TIME);
     }
 
@@ -271,7 +234,7 @@ public final class TopicConfigs {
 
     private static long number(Map<String, String> configs, String key, long otherwise) {
         String set = configs.get(key);
-        return set == null ? otherwise : Long.parseLong(set.strip());
+        return set == null ? otherwise : Long.parseLong(set.trim());
     }
 
     static boolean hasRetention(Map<String, String> configs) {
@@ -282,8 +245,9 @@ public final class TopicConfigs {
         return cleanupPolicies(configs).contains(COMPACT);
     }
 
-    private static Set<String> cleanupPolicies(Map<String, String> configs) {
-        return policies(configs.getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, DELETE));
+    private static List<?> cleanupPolicies(Map<String, String> configs) {
+        String key = TopicConfig.CLEANUP_POLICY_CONFIG;
+        return (List<?>) ConfigDef.parseType(key, configs.getOrDefault(key, DELETE), ConfigDef.Type.LIST);
     }
 
     /** All settings of a topic, each with its type in {@link #definitions}. */
@@ -298,9 +262,12 @@ public final class TopicConfigs {
     public static SortedMap<String, String> effective(
             Map<String, String> set, int replicationFactor, Map<String, String> nodeDefaults) {
         SortedMap<String, String> effective = new TreeMap<>();
-        DEFINITIONS.defaultValues().forEach((key, value) -> effective.put(key, String.valueOf(value)));
+        DEFINITIONS
+                .configKeys()
+                .forEach((name, key) -> effective.put(name, ConfigDef.convertToString(key.defaultValue, key.type)));
         effective.putAll(nodeDefaults);
-        effective.putAll(set);
+        // Kafka allows spaces around a value. Clients parse the effective ones.
+        set.forEach((key, value) -> effective.put(key, value.trim()));
         effective.keySet().removeAll(AcceptedConfigs.WITHOUT_EFFECT);
         effective.put(
                 TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, String.valueOf(AcceptedConfigs.majority(replicationFactor)));

@@ -31,17 +31,15 @@ final class TopicDecisions {
         if (!PartitionId.toTopicId(command.topicId()).equals(command.topicId())) {
             return draft.refused(Refusal.of(ErrorCode.INVALID_REQUEST, command.topicId() + " cannot be a topic's id"));
         }
-        Optional<Refusal> refusal = TopicRules.checkName(command.name())
-                .or(() -> checkFree(command.name()))
-                .or(() -> TopicRules.checkPartitions(command.partitions()))
-                .or(() -> TopicRules.checkReplicationFactor(
-                        command.replicationFactor(), draft.activeNodes().size()))
+        Optional<Refusal> refusal = TopicRules.checkNewName(command.name(), draft.before())
+                .or(() -> checkNewPartitions(command.partitions(), command.replicationFactor(), command.assignments()))
                 .or(() -> TopicConfigs.check(command.configs(), command.replicationFactor()));
         if (refusal.isPresent()) {
             return draft.refused(refusal.get());
         }
         ReplicaPlacement placement = placement();
-        List<PartitionAssignment> placed = placement.place(command.partitions(), command.replicationFactor());
+        List<PartitionAssignment> placed =
+                placement.place(command.partitions(), command.replicationFactor(), command.assignments());
         Optional<Refusal> full = placement.refusal();
         if (full.isPresent()) {
             return draft.refused(full.get());
@@ -67,13 +65,13 @@ final class TopicDecisions {
         int partitions = command.partitions() == 0 ? topic.partitions().size() : command.partitions();
         Optional<Refusal> refusal = checkUnset(command)
                 .or(() -> TopicConfigs.check(configs, topic.replicationFactor()))
-                .or(() -> checkMorePartitions(topic, partitions, command.acceptKeyOrderBreak()));
+                .or(() -> checkMorePartitions(topic, partitions, command));
         if (refusal.isPresent()) {
             return draft.refused(refusal.get());
         }
         ReplicaPlacement placement = placement();
-        List<PartitionAssignment> added =
-                placement.place(partitions - topic.partitions().size(), topic.replicationFactor());
+        List<PartitionAssignment> added = placement.place(
+                partitions - topic.partitions().size(), topic.replicationFactor(), command.assignments());
         Optional<Refusal> full = added.isEmpty() ? Optional.empty() : placement.refusal();
         if (full.isPresent()) {
             return draft.refused(full.get());
@@ -100,13 +98,13 @@ final class TopicDecisions {
         return new ReplicaMoves(draft).settled();
     }
 
-    private Optional<Refusal> checkFree(String name) {
-        return draft.before().topic(name).isPresent()
-                ? Optional.of(new Refusal(
-                        ErrorCode.TOPIC_EXISTS,
-                        "topic \"" + name + "\" exists already",
-                        "see it: raftlog topic describe " + name))
-                : Optional.empty();
+    private Optional<Refusal> checkNewPartitions(int count, int replicationFactor, List<List<Integer>> assignments) {
+        Set<Integer> nodes = draft.activeNodes();
+        return TopicRules.checkNewPartitions(count)
+                .or(() -> assignments.isEmpty()
+                        ? Optional.empty()
+                        : TopicRules.checkAssignments(assignments, count, replicationFactor, nodes))
+                .or(() -> TopicRules.checkReplicationFactor(replicationFactor, nodes.size()));
     }
 
     private static Optional<Refusal> checkUnset(MetadataCommand.AlterTopic command) {
@@ -116,7 +114,8 @@ final class TopicDecisions {
                 .findFirst();
     }
 
-    private Optional<Refusal> checkMorePartitions(RegisteredTopic topic, int partitions, boolean accepted) {
+    private Optional<Refusal> checkMorePartitions(
+            RegisteredTopic topic, int partitions, MetadataCommand.AlterTopic command) {
         int now = topic.partitions().size();
         if (partitions < now) {
             return Optional.of(new Refusal(
@@ -124,7 +123,7 @@ final class TopicDecisions {
                     "topic \"" + topic.name() + "\" has " + now + " partitions; it cannot have fewer, " + partitions,
                     "create another topic and copy the records"));
         }
-        if (partitions > now && !accepted) {
+        if (partitions > now && !command.acceptKeyOrderBreak()) {
             return Optional.of(new Refusal(
                     ErrorCode.KEY_ORDER_WOULD_BREAK,
                     "with " + partitions + " partitions instead of " + now + " most keys of \"" + topic.name()
@@ -135,9 +134,7 @@ final class TopicDecisions {
         }
         return partitions == now
                 ? Optional.empty()
-                : TopicRules.checkPartitions(partitions)
-                        .or(() -> TopicRules.checkReplicationFactor(
-                                topic.replicationFactor(), draft.activeNodes().size()));
+                : checkNewPartitions(partitions - now, topic.replicationFactor(), command.assignments());
     }
 
     private ReplicaPlacement placement() {

@@ -7,28 +7,87 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 
 /** Rules for names and sizes of topics. */
 public final class TopicRules {
-    public static final int MAX_PARTITIONS = 1000;
-    /** Each replica costs its node threads and memory, used or not. */
-    static final int MAX_REPLICAS_PER_NODE = 1000;
+    /** Partitions that one command may add, as in Kafka. How many a topic may have depends only on its nodes. */
+    public static final int MAX_NEW_PARTITIONS = 10_000;
 
     private static final Set<Integer> REPLICATION_FACTORS = Set.of(1, 3, 5);
+    /** Kafka's internal topics. Tools would take a topic of such a name for the state of groups or transactions. */
+    private static final Set<String> RESERVED_NAMES =
+            Set.of("__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata");
 
     private TopicRules() {}
 
-    static Optional<Refusal> checkName(String name) {
+    /** Why a new topic cannot have this name; empty if it can. */
+    public static Optional<Refusal> checkNewName(String name, MetadataImage image) {
+        if (RESERVED_NAMES.contains(name)) {
+            return Optional.of(new Refusal(
+                    ErrorCode.INVALID_REQUEST,
+                    "the name " + name + " is reserved: it is that of an internal topic of Kafka",
+                    "choose another name"));
+        } else if (image.topic(name).isPresent()) {
+            return Optional.of(new Refusal(
+                    ErrorCode.TOPIC_EXISTS,
+                    "topic \"" + name + "\" exists already",
+                    "see it: raftlog topic describe " + name));
+        }
         return Names.check("topic name", name);
     }
 
-    static Optional<Refusal> checkPartitions(int partitions) {
-        if (partitions >= 1 && partitions <= MAX_PARTITIONS) {
-            return Optional.empty();
+    static Optional<Refusal> checkNewPartitions(int count) {
+        if (count < 1) {
+            return Optional.of(Refusal.of(ErrorCode.INVALID_PARTITION_COUNT, count + " partitions are fewer than 1"));
+        } else if (count > MAX_NEW_PARTITIONS) {
+            return Optional.of(new Refusal(
+                    ErrorCode.LIMIT_EXCEEDED,
+                    count + " new partitions are more than " + MAX_NEW_PARTITIONS,
+                    "add them in several steps"));
         }
-        return Optional.of(Refusal.of(
-                ErrorCode.INVALID_PARTITION_COUNT, partitions + " partitions are not in 1.." + MAX_PARTITIONS));
+        return Optional.empty();
+    }
+
+    /**
+     * The replication factor for a Kafka client that asks for this one. An even number tolerates no more failures than the odd
+     * one below it, and with two replicas each lost node would stop the topic. So 2 and 4 are rounded up where there are
+     * enough nodes. Where there are not, 2 becomes 1: it is the default of many tools.
+     */
+    public static int oddReplicationFactor(int asked, int nodes) {
+        if ((asked == 2 || asked == 4) && nodes > asked) {
+            return asked + 1;
+        }
+        return asked == 2 ? 1 : asked;
+    }
+
+    /**
+     * Why new partitions cannot be on these nodes; empty if they can.
+     *
+     * @param assignments the nodes of each partition
+     */
+    static Optional<Refusal> checkAssignments(
+            List<List<Integer>> assignments, int partitions, int replicationFactor, Set<Integer> activeNodes) {
+        if (assignments.size() != partitions) {
+            return Optional.of(Refusal.of(
+                    ErrorCode.INVALID_PLACEMENT,
+                    assignments.size() + " assignments are given for " + partitions + " new partitions"));
+        }
+        for (List<Integer> nodes : assignments) {
+            if (nodes.isEmpty() || Set.copyOf(nodes).size() != nodes.size() || !activeNodes.containsAll(nodes)) {
+                return Optional.of(new Refusal(
+                        ErrorCode.INVALID_PLACEMENT,
+                        nodes + " are not different nodes that take replicas",
+                        "choose among " + new TreeSet<>(activeNodes)));
+            } else if (nodes.size() != assignments.get(0).size()
+                    || oddReplicationFactor(nodes.size(), activeNodes.size()) != replicationFactor) {
+                return Optional.of(Refusal.of(
+                        ErrorCode.INVALID_PLACEMENT,
+                        nodes + " are not as many nodes as the topic's other partitions have"));
+            }
+        }
+        return Optional.empty();
     }
 
     static Optional<Refusal> checkReplicationFactor(int replicationFactor, int nodes) {

@@ -6,14 +6,17 @@ import io.raftlog.metadata.transaction.TransactionCommand.Begin;
 import io.raftlog.metadata.transaction.TransactionCommand.Decide;
 import io.raftlog.metadata.transaction.TransactionCommand.End;
 import io.raftlog.metadata.transaction.TransactionCommand.Enlist;
-import io.raftlog.metadata.transaction.TransactionCommand.Expire;
 import io.raftlog.metadata.transaction.TransactionCommand.Finished;
+import io.raftlog.metadata.transaction.TransactionCommand.Forget;
+import io.raftlog.metadata.transaction.TransactionCommand.TimeOut;
 import io.raftlog.metadata.v1.BeginTransactions;
 import io.raftlog.metadata.v1.DecideTransaction;
 import io.raftlog.metadata.v1.EndTransaction;
 import io.raftlog.metadata.v1.EnlistPartitions;
+import io.raftlog.metadata.v1.ForgetTransactionalIds;
 import io.raftlog.metadata.v1.Partition;
 import io.raftlog.metadata.v1.SnapshotTransaction;
+import io.raftlog.metadata.v1.TimeOutTransaction;
 import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.metadata.v1.TransactionFinished;
 import io.raftlog.model.PartitionId;
@@ -75,8 +78,15 @@ final class TransactionCodec {
                             .setNumber(finished.number())
                             .addAllPartitions(encode(finished.partitions()))
                             .setOffsets(finished.offsets()));
-        } else if (command instanceof Expire expire) {
-            change.setExpireAtMs(expire.nowMs());
+        } else if (command instanceof TimeOut timeOut) {
+            change.setId(timeOut.id())
+                    .setTimeOut(TimeOutTransaction.newBuilder()
+                            .setNumber(timeOut.number())
+                            .setNowMs(timeOut.nowMs()));
+        } else if (command instanceof Forget forget) {
+            change.setForget(ForgetTransactionalIds.newBuilder()
+                    .addAllProducerIds(forget.producerIds())
+                    .setUnusedSinceMs(forget.unusedSinceMs()));
         } else {
             throw new AssertionError(command);
         }
@@ -126,7 +136,13 @@ final class TransactionCodec {
                 yield new Finished(
                         id, finished.getNumber(), decode(finished.getPartitionsList()), finished.getOffsets());
             }
-            case EXPIRE_AT_MS -> new Expire(change.getExpireAtMs());
+            case TIME_OUT ->
+                new TimeOut(
+                        id, change.getTimeOut().getNumber(), change.getTimeOut().getNowMs());
+            case FORGET ->
+                new Forget(
+                        change.getForget().getProducerIdsList(),
+                        change.getForget().getUnusedSinceMs());
             case CHANGE_NOT_SET ->
                 throw new IllegalStateException("a change of transactions of an unknown kind: upgrade this node");
         };

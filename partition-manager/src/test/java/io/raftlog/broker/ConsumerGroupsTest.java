@@ -142,7 +142,7 @@ class ConsumerGroupsTest {
         filled("known-topic", 1);
         TestGroup group = new TestGroup(nodes, "refusing");
 
-        assertThat(new TestGroup(nodes, "x".repeat(250))
+        assertThat(new TestGroup(nodes, "x".repeat(32_768))
                         .member("m", "", "known-topic")
                         .join()
                         .getError())

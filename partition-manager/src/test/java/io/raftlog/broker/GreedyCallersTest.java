@@ -284,6 +284,8 @@ class GreedyCallersTest extends AttackedNode {
                             .getCode())
                     .as(name)
                     .isEqualTo(ErrorCode.INVALID_NAME.id());
+        }
+        for (String name : List.of("", "a".repeat(64 << 10))) {
             assertThat(groups.groupHeartbeat(GroupHeartbeatRequest.newBuilder()
                                     .setGroupId(name)
                                     .setMemberId(member)
@@ -301,7 +303,7 @@ class GreedyCallersTest extends AttackedNode {
                             .getError()
                             .getCode())
                     .as(name)
-                    .isEqualTo(ErrorCode.INVALID_NAME.id());
+                    .isEqualTo((name.isEmpty() ? ErrorCode.UNKNOWN_GROUP : ErrorCode.INVALID_NAME).id());
         }
     }
 

@@ -67,7 +67,7 @@ class HostileCallersTest extends AttackedNode {
                 Status.Code.RESOURCE_EXHAUSTED,
                 () -> ClusterGrpc.newBlockingStub(channel)
                         .createTopic(CreateTopicRequest.newBuilder()
-                                .setNameBytes(ByteString.copyFrom(new byte[17 << 20]))
+                                .setNameBytes(ByteString.copyFrom(new byte[21 << 20]))
                                 .build()));
     }
 

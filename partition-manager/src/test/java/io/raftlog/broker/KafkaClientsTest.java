@@ -50,8 +50,13 @@ import org.apache.kafka.common.errors.NoReassignmentInProgressException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.SecurityDisabledException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.requests.DescribeQuorumRequest;
+import org.apache.kafka.common.requests.DescribeQuorumResponse;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterAll;
@@ -166,7 +171,7 @@ class KafkaClientsTest {
             CreateTopicsResult created = admin.createTopics(List.of(
                     new NewTopic("streamed", Optional.of(5), Optional.empty()).configs(ofStreams),
                     new NewTopic("mirrored", 1, (short) 2).configs(Map.of("min.insync.replicas", "1")),
-                    new NewTopic("unclean", 1, (short) 3).configs(Map.of("unclean.leader.election.enable", "true"))));
+                    new NewTopic("on-all", 1, (short) 3).configs(Map.of("min.insync.replicas", "3"))));
 
             assertThat(get(created.numPartitions("streamed"))).isEqualTo(5);
             assertThat(get(created.replicationFactor("streamed"))).isEqualTo(3);
@@ -175,9 +180,9 @@ class KafkaClientsTest {
                             .get("min.insync.replicas")
                             .value())
                     .isEqualTo("1");
-            assertThatThrownBy(() -> get(created.replicationFactor("unclean")))
+            assertThatThrownBy(() -> get(created.replicationFactor("on-all")))
                     .hasCauseInstanceOf(InvalidConfigurationException.class)
-                    .hasMessageContaining("a replica that lacks acknowledged records never leads");
+                    .hasMessageContaining("on disk on 2 of 3 replicas");
         }
         try (Admin admin = kafka.admin(4)) {
             var pages = new DescribeTopicsOptions().partitionSizeLimitPerResponse(2);
@@ -189,6 +194,51 @@ class KafkaClientsTest {
                     .containsExactly(0, 1, 2, 3, 4);
             assertThat(of(described, "mirrored").partitions())
                     .allSatisfy(partition -> assertThat(partition.replicas()).hasSize(3));
+        }
+    }
+
+    @Test
+    void newPartitionsAreWhereTheirCreatorSays() throws Exception {
+        try (Admin admin = kafka.admin(4)) {
+            get(admin.createTopics(List.of(
+                            new NewTopic("placed", Map.of(0, List.of(4, 2, 1), 1, List.of(3, 1, 2))),
+                            new NewTopic("placed-twice", Map.of(0, List.of(2, 4)))))
+                    .all());
+            get(admin.createPartitions(Map.of("placed", NewPartitions.increaseTo(3, List.of(List.of(2, 3, 4)))))
+                    .all());
+
+            // The node that is asked may not have heard of the new partition yet.
+            await().atMost(DEADLINE)
+                    .untilAsserted(() -> assertThat(described(admin, "placed").partitions())
+                            .extracting(partition ->
+                                    partition.replicas().stream().map(Node::id).toList())
+                            .containsExactly(List.of(4, 2, 1), List.of(3, 1, 2), List.of(2, 3, 4)));
+            assertThat(replicas(admin, "placed-twice")).startsWith(2, 4).hasSize(3);
+        }
+    }
+
+    @Test
+    void everyNodeDescribesTheQuorumAsItsLeaderSeesIt() throws Exception {
+        for (int node = 1; node <= NODES; node++) {
+            try (var client = new RawKafkaClient(nodes.node(node).kafkaAddress().orElseThrow())) {
+                await().atMost(DEADLINE).untilAsserted(() -> {
+                    var request = DescribeQuorumRequest.singletonRequest(Topic.CLUSTER_METADATA_TOPIC_PARTITION);
+                    var quorum = ((DescribeQuorumResponse) client.ask(ApiKeys.DESCRIBE_QUORUM, (short) 2, request))
+                            .data()
+                            .topics()
+                            .get(0)
+                            .partitions()
+                            .get(0);
+
+                    assertThat(quorum.currentVoters())
+                            .allSatisfy(voter -> assertThat(voter.logEndOffset())
+                                    .isPositive()
+                                    .isEqualTo(quorum.highWatermark()))
+                            .extracting(ReplicaState::replicaId)
+                            .containsExactly(1, 2, 3, 4)
+                            .contains(quorum.leaderId());
+                });
+            }
         }
     }
 
@@ -285,28 +335,30 @@ class KafkaClientsTest {
 
     @Test
     void theLargestRecordPassesWhereTheTopicTakesItAndIsRefusedElsewhere() throws Exception {
-        byte[] eightMiB = new byte[RecordBatch.MAX_BYTES - 100];
-        new Random(1).nextBytes(eightMiB);
+        byte[] largest = new byte[RecordBatch.MAX_BYTES - 100];
+        new Random(1).nextBytes(largest);
         try (Admin admin = kafka.admin(1)) {
             get(admin.createTopics(List.of(
-                            new NewTopic("wide", 1, (short) 3).configs(Map.of("max.message.bytes", "8388608")),
+                            new NewTopic("wide", 1, (short) 3).configs(Map.of("max.message.bytes", "50000000")),
                             new NewTopic("usual", 1, (short) 3)))
                     .all());
         }
-        Map<String, Object> large = Map.of("max.request.size", 10 << 20, "buffer.memory", 64 << 20);
+        Map<String, Object> large = Map.of("max.request.size", 20 << 20, "buffer.memory", 64 << 20);
         try (var producer = new KafkaProducer<>(
                         kafka.settings(1, large), new ByteArraySerializer(), new ByteArraySerializer());
                 var consumer = new KafkaConsumer<>(
                         kafka.settings(2, Map.of()), new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             TopicPartition wide = new TopicPartition("wide", 0);
-            get(producer.send(new ProducerRecord<>("wide", eightMiB)));
+            get(producer.send(new ProducerRecord<>("wide", largest)));
             consumer.assign(List.of(wide));
             consumer.seekToBeginning(List.of(wide));
 
             assertThat(read(consumer, 1))
                     .first()
-                    .satisfies(record -> assertThat(record.value()).isEqualTo(eightMiB));
-            assertThatThrownBy(() -> get(producer.send(new ProducerRecord<>("usual", eightMiB))))
+                    .satisfies(record -> assertThat(record.value()).isEqualTo(largest));
+            assertThatThrownBy(() -> get(producer.send(new ProducerRecord<>("usual", largest))))
+                    .hasCauseInstanceOf(RecordTooLargeException.class);
+            assertThatThrownBy(() -> get(producer.send(new ProducerRecord<>("wide", new byte[RecordBatch.MAX_BYTES]))))
                     .hasCauseInstanceOf(RecordTooLargeException.class);
         }
     }

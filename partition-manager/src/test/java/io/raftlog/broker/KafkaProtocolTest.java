@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftlog.broker.request.MemoryNode;
+import io.raftlog.model.NodeAddress;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -28,7 +29,9 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.requests.ListOffsetsResponse;
 import org.apache.kafka.common.requests.MetadataResponse;
+import org.apache.kafka.common.requests.ProduceResponse;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -161,6 +164,57 @@ class KafkaProtocolTest {
 
             assertThat(client.receive(ApiKeys.FETCH, fetch, 1)).isNotNull();
             assertThat(client.receive(ApiKeys.METADATA, metadata, 2)).isNotNull();
+        }
+    }
+
+    /** Together they are more than a partition replicates at a time, and more than a connection may have in flight. */
+    @Test
+    void aProducerThatRunsAheadIsSlowedDownAndItsBatchesKeepTheirOrder() throws Exception {
+        short produce = 12;
+        short listOffsets = 7;
+        int batches = 40;
+        ByteBuffer batch = MemoryNode.batch(900_000);
+        try (RawKafkaClient client = connect()) {
+            for (int i = 0; i < batches; i++) {
+                client.send(ApiKeys.PRODUCE, produce, i, produce(batch));
+            }
+            client.send(ApiKeys.LIST_OFFSETS, listOffsets, batches, RawKafkaClient.request(ApiKeys.LIST_OFFSETS));
+
+            List<Long> offsets = new ArrayList<>();
+            for (int i = 0; i < batches; i++) {
+                var produced = (ProduceResponse) client.receive(ApiKeys.PRODUCE, produce, i);
+                assertThat(produced.errorCounts()).containsOnlyKeys(Errors.NONE);
+                produced.data()
+                        .responses()
+                        .forEach(topic ->
+                                offsets.add(topic.partitionResponses().get(0).baseOffset()));
+            }
+            var end = (ListOffsetsResponse) client.receive(ApiKeys.LIST_OFFSETS, listOffsets, batches);
+
+            assertThat(offsets).isSorted();
+            assertThat(end.topics().get(0).partitions().get(0).offset()).isEqualTo(offsets.get(0) + batches);
+        }
+    }
+
+    @Test
+    void aConnectionBeyondTheLimitIsClosedUntilAnotherEnds(@TempDir Path own) throws Exception {
+        var settings = Map.of("kafka.listen", "127.0.0.1:0", "max.connections.per.ip", "1");
+        try (TestCluster limited = new TestCluster(own, 1, 1, settings).start()) {
+            NodeAddress address = limited.node(1).kafkaAddress().orElseThrow();
+            try (RawKafkaClient first = new RawKafkaClient(address);
+                    RawKafkaClient second = new RawKafkaClient(address)) {
+                assertThat(second.isClosed()).isTrue();
+                assertThat(first.ask(ApiKeys.API_VERSIONS, (short) 0, new ApiVersionsRequestData()))
+                        .isNotNull();
+            }
+
+            await().atMost(DEADLINE)
+                    .ignoreExceptionsInstanceOf(IOException.class)
+                    .until(() -> {
+                        try (RawKafkaClient next = new RawKafkaClient(address)) {
+                            return next.ask(ApiKeys.API_VERSIONS, (short) 0, new ApiVersionsRequestData()) != null;
+                        }
+                    });
         }
     }
 

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopicCollection;
@@ -44,10 +45,11 @@ import org.junit.jupiter.params.provider.ValueSource;
  * What producers do wrong in transactions, in both versions of the protocol. Each gets the error that Kafka has for it, and
  * readers of committed records wait for none of them.
  */
-@Slow("a late batch of the first version is refused after five seconds")
+@Slow("transactions wait for their timeouts")
 class KafkaTransactionErrorsTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
-    private static final int LONG_MS = 600_000;
+    /** The default of Flink's sink, and the longest that a node takes by default. */
+    private static final int LONG_MS = 3_600_000;
 
     private static TestCluster nodes;
 
@@ -130,7 +132,8 @@ class KafkaTransactionErrorsTest {
             assertThat(producer.end(true)).isEqualTo(Errors.NONE);
 
             assertThat(producer.ask(ApiKeys.PRODUCE, protocol.produce, late))
-                    .isEqualTo(protocol == Protocol.FIRST ? Errors.INVALID_TXN_STATE : Errors.INVALID_PRODUCER_EPOCH);
+                    .isEqualTo(
+                            protocol == Protocol.FIRST ? Errors.TRANSACTION_ABORTABLE : Errors.INVALID_PRODUCER_EPOCH);
         }
         assertNobodyWaits(topic);
     }
@@ -199,14 +202,14 @@ class KafkaTransactionErrorsTest {
         String topic = create("unknown-" + protocol);
         try (Producer producer = new Producer(protocol, topic, LONG_MS)) {
             producer.id = 1L << 40;
-            assertThat(producer.write()).isEqualTo(Errors.INVALID_TXN_STATE);
+            assertThat(producer.write()).isEqualTo(Errors.INVALID_PRODUCER_ID_MAPPING);
             assertThat(producer.end(true)).isEqualTo(Errors.INVALID_PRODUCER_ID_MAPPING);
         }
         assertNobodyWaits(topic);
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 900_001})
+    @ValueSource(ints = {0, 3_600_001})
     void aTimeoutThatIsNoneOrTooLongIsRefused(int timeoutMs) throws Exception {
         try (RawKafkaClient client = connect()) {
             assertThat(client.ask(
@@ -218,6 +221,27 @@ class KafkaTransactionErrorsTest {
                             .errorCounts())
                     .containsOnlyKeys(Errors.INVALID_TRANSACTION_TIMEOUT);
         }
+    }
+
+    /** kafkajs keeps its sequence, and fails for good after any error that it does not retry. */
+    @Test
+    void aProducerGoesOnInATopicThatWasCreatedAgain() throws Exception {
+        String topic = create("again");
+        try (Producer producer = new Producer(Protocol.FIRST, topic, LONG_MS)) {
+            producer.add();
+            assertThat(producer.write()).isEqualTo(Errors.NONE);
+            producer.ask(
+                    ApiKeys.DELETE_TOPICS,
+                    (short) 5,
+                    new DeleteTopicsRequestData().setTopicNames(List.of(topic)).setTimeoutMs(LONG_MS));
+            create(topic);
+            producer.add();
+
+            assertThat(producer.write().exception()).isInstanceOf(RetriableException.class);
+            assertThat(List.of(producer.write(), producer.write(), producer.end(true)))
+                    .containsOnly(Errors.NONE);
+        }
+        assertNobodyWaits(topic);
     }
 
     private static String create(String topic) throws IOException {
@@ -245,6 +269,7 @@ class KafkaTransactionErrorsTest {
 
     private static long end(RawKafkaClient client, String topic, int isolation) throws IOException {
         var request = new ListOffsetsRequestData()
+                .setReplicaId(ListOffsetsRequest.CONSUMER_REPLICA_ID)
                 .setIsolationLevel((byte) isolation)
                 .setTopics(List.of(new ListOffsetsRequestData.ListOffsetsTopic()
                         .setName(topic)

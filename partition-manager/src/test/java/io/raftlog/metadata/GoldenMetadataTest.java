@@ -121,6 +121,8 @@ class GoldenMetadataTest {
                 new MetadataCommand.AlterTopic(
                         PARTITION.topicId(), Map.of("segment.ms", "1000"), Set.of("retention.ms"), 9, true));
         commands.put("delete-topic", new MetadataCommand.DeleteTopic(PARTITION.topicId()));
+        commands.put(
+                "alter-group-configs", new MetadataCommand.AlterGroupConfigs("g", Map.of("a", "1"), Set.of("b"), 9));
         commands.put("allocate-producer-ids", new MetadataCommand.AllocateProducerIds(2, 1_000));
         commands.put("barrier", new MetadataCommand.Barrier());
         commands.put("raise-level", new MetadataCommand.RaiseLevel(1, Set.of(1, 2, 4)));
@@ -140,7 +142,8 @@ class GoldenMetadataTest {
                                 new TransactionCommand.Enlist("tx", 17, (short) 0, Set.of(PARTITION), true, 1_001),
                                 new TransactionCommand.Decide("tx", 17, (short) 0, true, 1_002),
                                 new TransactionCommand.Finished("tx", 1, Set.of(PARTITION), true),
-                                new TransactionCommand.Expire(1_003),
+                                new TransactionCommand.TimeOut("tx", 1, 1_003),
+                                new TransactionCommand.Forget(List.of(16L), 1_003),
                                 new TransactionCommand.End("tx", 17, (short) 32_766, false, 18, 1_004))));
         commands.put(
                 "move-replicas",

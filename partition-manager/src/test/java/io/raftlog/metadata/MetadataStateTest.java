@@ -116,7 +116,7 @@ class MetadataStateTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {-1, 0, 1001})
+    @ValueSource(ints = {-1, 0})
     void aPartitionCountOutOfRangeIsRefused(int partitions) {
         metadata.nodes(1);
 
@@ -241,11 +241,7 @@ class MetadataStateTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {
-                "max.message.bytes=8388609",
-                "max.message.bytes=x",
-                "compression.type=zstd",
-                "max.mesage.bytes=2048"
+            strings = {"max.message.bytes=-1", "max.message.bytes=x", "compression.type=brotli", "max.mesage.bytes=2048"
             })
     void aConfigThatIsUnknownOutOfRangeOrNotActedOnIsRefused(String setting) {
         metadata.nodes(1);
@@ -363,8 +359,7 @@ class MetadataStateTest {
     void aTopicOfTenTimesAsManyPartitionsCostsAboutTenTimesAsMuch() {
         creationBytes(100);
 
-        assertThat(creationBytes(TopicRules.MAX_PARTITIONS))
-                .isLessThan(3 * TopicRules.MAX_PARTITIONS / 100 * creationBytes(100));
+        assertThat(creationBytes(1_000)).isLessThan(3 * 10 * creationBytes(100));
     }
 
     private static long creationBytes(int partitions) {
@@ -373,6 +368,43 @@ class MetadataStateTest {
         long before = threads.getCurrentThreadAllocatedBytes();
         metadata.accept(metadata.creation("orders", partitions, 3));
         return threads.getCurrentThreadAllocatedBytes() - before;
+    }
+
+    @Test
+    void aTopicHasAsManyPartitionsAsItsNodesHold() {
+        metadata.accept(new MetadataCommand.RegisterNode(
+                1, new UUID(0, 1), new NodeAddress("n", 9401), new NodeAddress("n", 9501), 1_500, "1500 replicas", 1));
+
+        assertThat(metadata.refuse(metadata.creation("a", 1_501, 1)).message()).contains("1500 replicas");
+        assertThat(metadata.refuse(metadata.creation("a", Integer.MAX_VALUE, 1)).code())
+                .isEqualTo(ErrorCode.LIMIT_EXCEEDED);
+        assertThat(metadata.create("a", 1_500, 1).partitions()).hasSize(1_500);
+    }
+
+    @Test
+    void theNamesOfKafkasInternalTopicsAreReserved() {
+        metadata.nodes(1);
+
+        assertThat(metadata.refuse(metadata.creation("__consumer_offsets", 1, 1))
+                        .message())
+                .contains("reserved");
+        metadata.create("__amazon_msk_canary", 1, 1);
+    }
+
+    @Test
+    void assignedNodesMustBeDifferentActiveAndAsManyForEachPartition() {
+        metadata.nodes(4);
+        UUID id = metadata.create("orders", 1, 3).id();
+
+        for (List<List<Integer>> assignments : List.of(
+                List.of(List.of(1, 2, 3)),
+                List.of(List.of(1, 2, 3), List.of(1, 2, 2)),
+                List.of(List.of(1, 2, 3), List.of(1, 2, 9)),
+                List.of(List.of(1, 2, 3), List.of(1, 2)),
+                List.of(List.of(1), List.of(2)))) {
+            var grow = new MetadataCommand.AlterTopic(id, Map.of(), Set.of(), 3, true, assignments);
+            assertThat(metadata.refuse(grow).code()).isEqualTo(ErrorCode.INVALID_PLACEMENT);
+        }
     }
 
     @Test

@@ -21,9 +21,7 @@ class TopicConfigsTest {
             quoteCharacter = '"',
             value = {
                 "cleanup.policy,shrink",
-                "cleanup.policy,\"compact,,delete\"",
                 "retention.ms,-2",
-                "retention.bytes,-2",
                 "segment.bytes,1024",
                 "segment.ms,0",
                 "delete.retention.ms,-1",
@@ -39,6 +37,35 @@ class TopicConfigsTest {
     }
 
     @Test
+    void anEmptyCleanupPolicyKeepsEverythingButAnEmptyElementIsRefused() {
+        Map<String, String> none = Map.of("cleanup.policy", "");
+
+        assertThat(TopicConfigs.check(none, 3)).isEmpty();
+        assertThat(TopicConfigs.hasRetention(none) || TopicConfigs.isCompacted(none))
+                .isFalse();
+        assertThat(TopicConfigs.check(Map.of("cleanup.policy", "compact,,delete"), 3))
+                .isPresent();
+    }
+
+    @Test
+    void aValueThatKafkasProtocolCannotCarryIsRefused() {
+        String key = "leader.replication.throttled.replicas";
+        String longest = "0:" + "1".repeat(Short.MAX_VALUE - 2);
+
+        assertThat(TopicConfigs.check(Map.of(key, longest), 3)).isEmpty();
+        assertThat(TopicConfigs.check(Map.of(key, longest + "1"), 3))
+                .hasValueSatisfying(refusal -> assertThat(refusal.message()).contains(key, "32767 bytes"));
+    }
+
+    @Test
+    void effectiveValuesLackTheSpacesThatKafkaAllowsAroundThem() {
+        Map<String, String> set = Map.of("retention.ms", " 1000 ");
+
+        assertThat(TopicConfigs.check(set, 3)).isEmpty();
+        assertThat(TopicConfigs.effective(set, 3, Map.of())).containsEntry("retention.ms", "1000");
+    }
+
+    @Test
     void theLeastLagCannotBeMoreThanTheMost() {
         assertThat(TopicConfigs.check(Map.of("min.compaction.lag.ms", "10", "max.compaction.lag.ms", "9"), 3))
                 .hasValueSatisfying(refusal -> assertThat(refusal.message())
@@ -48,9 +75,7 @@ class TopicConfigsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "compression.type,zstd,set the codec there",
         "message.timestamp.type,BrokerTime,LogAppendTime",
-        "unclean.leader.election.enable,true,never leads",
         "remote.storage.enable,true,nowhere else",
         "min.insync.replicas,3,on 2 of 3 replicas",
     })

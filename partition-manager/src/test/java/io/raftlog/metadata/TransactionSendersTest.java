@@ -69,7 +69,7 @@ class TransactionSendersTest {
     @Test
     void onlySoManySendersAreRemembered() {
         for (int sender = 0; sender < 2 * REMEMBERED; sender++) {
-            metadata.accept(from(sender, new TransactionCommand.Expire(0)));
+            metadata.accept(from(sender, new TransactionCommand.TimeOut("t", 0, 0)));
         }
 
         assertThat(metadata.state.transactionSenders()).hasSize(REMEMBERED).containsKey(2L * REMEMBERED - 1);

@@ -91,7 +91,7 @@ final class LogAccess {
 
     private void requireUsable() throws IOException {
         if (closed) {
-            throw new IOException(directory + " is closed");
+            throw new LogClosedException(directory, null);
         }
         if (failed) {
             throw new IOException(directory + " failed before: what is on disk is unknown until it is opened again");

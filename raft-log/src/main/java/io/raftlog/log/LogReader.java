@@ -1,5 +1,8 @@
 package io.raftlog.log;
 
+import io.raftlog.log.disk.Disk;
+import io.raftlog.record.RecordBatch;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -16,11 +19,16 @@ import java.util.function.Supplier;
  * <p>Thread-safe.
  */
 final class LogReader {
+    /** Bounds the work of one read. Compaction leaves at most one empty batch in a row for each segment. */
+    private static final int MAX_LEADING_EMPTY_BATCHES = 10_000;
+
+    private final Disk disk;
     private final Path directory;
     private final Supplier<LogView> view;
     private final BooleanSupplier closed;
 
-    LogReader(Path directory, Supplier<LogView> view, BooleanSupplier closed) {
+    LogReader(Disk disk, Path directory, Supplier<LogView> view, BooleanSupplier closed) {
+        this.disk = disk;
         this.directory = directory;
         this.view = view;
         this.closed = closed;
@@ -36,8 +44,8 @@ final class LogReader {
                         segment.baseOffset(),
                         now.nextOffsetOf(i),
                         now.limitOf(segment),
-                        from(now, segment, Segment::firstTimestamp),
-                        segment.maxTimestamp(),
+                        from(now, segment, (held, limit) -> held.firstTimeMs(disk, limit)),
+                        segment.lastTimeMs(disk, now.limitOf(segment)),
                         now.isActive(segment)));
             }
             return infos;
@@ -69,30 +77,59 @@ final class LogReader {
         List<AbortedTransaction> range(LogView now, Segment.Range range, int limit) throws IOException;
     }
 
-    private record Found(Segment.Range range, List<AbortedTransaction> aborted) {}
+    /** @param gaps the empty batches before the range */
+    private record Found(ByteBuffer gaps, Segment.Range range, List<AbortedTransaction> aborted) {}
 
     private CommittedBatches find(long offset, long endOffset, int maxBytes, AbortedIn abortedIn) throws IOException {
         while (true) {
             Optional<Found> found = read(now -> {
                 requireHeld(now, offset);
                 long end = Math.min(endOffset, now.endOffset());
-                return offset >= end
-                        ? Optional.empty()
-                        : Optional.of(from(now, now.segmentOf(offset), (segment, limit) -> {
-                            Segment.Range range = segment.find(offset, end, maxBytes, limit);
-                            return new Found(
-                                    range, range.length() == 0 ? List.of() : abortedIn.range(now, range, limit));
-                        }));
+                return offset >= end ? Optional.empty() : Optional.of(find(now, offset, end, maxBytes, abortedIn));
             });
-            if (found.isEmpty() || found.get().range().length() == 0) {
+            if (found.isEmpty()) {
                 return CommittedBatches.NONE;
             }
+            StoredBatches gaps = StoredBatches.inMemory(found.get().gaps());
             Segment.Range range = found.get().range();
+            if (range.length() == 0) {
+                return gaps.sizeInBytes() == 0 ? CommittedBatches.NONE : new CommittedBatches(gaps, List.of());
+            }
             if (range.segment().hold()) {
+                StoredBatches slice = new SegmentSlice(range.segment(), range.position(), range.length());
                 return new CommittedBatches(
-                        new SegmentSlice(range.segment(), range.position(), range.length()),
+                        gaps.sizeInBytes() == 0 ? slice : new JoinedBatches(gaps, slice),
                         found.get().aborted());
             }
+        }
+    }
+
+    /**
+     * Goes on past empty batches, into later segments too. Some clients do not advance on a response without records, and
+     * would ask for the same offset for ever.
+     */
+    private static Found find(LogView now, long offset, long end, int maxBytes, AbortedIn abortedIn)
+            throws IOException {
+        ByteArrayOutputStream gaps = new ByteArrayOutputStream(0);
+        long next = offset;
+        for (int skipped = 0; ; skipped++) {
+            long at = next;
+            Segment.Range range = from(
+                    now,
+                    now.segmentOf(at),
+                    (segment, limit) -> segment.find(at, end, Math.max(0, maxBytes - gaps.size()), limit));
+            if (range.gapEnd() < 0 || range.gapEnd() >= end || skipped == MAX_LEADING_EMPTY_BATCHES) {
+                List<AbortedTransaction> aborted = range.length() == 0
+                        ? List.of()
+                        : from(now, range.segment(), (segment, limit) -> abortedIn.range(now, range, limit));
+                return new Found(ByteBuffer.wrap(gaps.toByteArray()), range, aborted);
+            }
+            gaps.writeBytes(from(now, range.segment(), (segment, limit) -> {
+                byte[] gap = new byte[RecordBatch.HEADER_BYTES];
+                segment.readBytes(ByteBuffer.wrap(gap), range.position());
+                return gap;
+            }));
+            next = range.gapEnd();
         }
     }
 
@@ -110,7 +147,7 @@ final class LogReader {
         while (true) {
             LogView now = view.get();
             if (closed.getAsBoolean()) {
-                throw new IOException(directory + " is closed");
+                throw new LogClosedException(directory, null);
             }
             if (endOffset < now.startOffset() || endOffset > now.endOffset()) {
                 throw new IllegalArgumentException("offset " + endOffset + " is not in " + now.startOffset() + ".."
@@ -174,7 +211,7 @@ final class LogReader {
                 }
             } catch (SegmentGoneException e) {
                 if (closed.getAsBoolean()) {
-                    throw new IOException(directory + " is closed", e);
+                    throw new LogClosedException(directory, e);
                 }
             } catch (IOException | RuntimeException e) {
                 if (now.truncations() == view.get().truncations()) {

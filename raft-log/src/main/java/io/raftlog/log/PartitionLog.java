@@ -40,7 +40,7 @@ public final class PartitionLog implements Closeable {
         this.durableEndOffset = view.endOffset();
         this.recovery = recovery;
         this.access = new LogAccess(directory);
-        this.reader = new LogReader(directory, () -> this.view, access::isClosed);
+        this.reader = new LogReader(disk, directory, () -> this.view, access::isClosed);
     }
 
     /** Opens the log in a directory of the local file system; creates it if absent. */
@@ -312,9 +312,9 @@ public final class PartitionLog implements Closeable {
     }
 
     /**
-     * Finds whole batches in one segment. The first contains {@code offset}, and none reaches beyond {@code endOffset}. At
-     * least one batch, even if it is larger than {@code maxBytes}; empty if there is none. Only for offsets that are never
-     * truncated; the caller closes the result.
+     * Finds whole batches. The first contains {@code offset}, and none reaches beyond {@code endOffset}. At least one batch
+     * with records if there is one, even beyond {@code maxBytes}; those with records are all of one segment. Only for
+     * offsets that are never truncated; the caller closes the result.
      *
      * @throws OffsetDeletedException if {@code offset} lies below the start
      */

@@ -4,6 +4,7 @@ import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
 import io.raftlog.log.disk.IoThrottle;
+import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
@@ -158,8 +159,12 @@ public final class Segment {
         return cursor.next() ? cursor.header().baseOffset() : end;
     }
 
-    /** Some of a segment's bytes; none if {@code length} is 0. */
-    record Range(Segment segment, int position, int length) {}
+    /**
+     * Some of a segment's bytes; none if {@code length} is 0.
+     *
+     * @param gapEnd if the first batch has no records, the offset after it; otherwise -1
+     */
+    record Range(Segment segment, int position, int length, long gapEnd) {}
 
     /**
      * Finds whole batches, the first of which contains {@code offset}; none if that one reaches beyond {@code endOffset}.
@@ -168,11 +173,12 @@ public final class Segment {
     Range find(long offset, long endOffset, int maxBytes, int limit) throws IOException {
         return walk(offset, limit, first -> {
             if (!first.nextTo(offset) || first.nextOffset() > endOffset) {
-                return new Range(this, 0, 0);
+                return new Range(this, 0, 0, -1);
             }
             int from = first.position();
             int most = (int) Math.min(limit, (long) from + maxBytes);
-            return new Range(this, from, lastEnd(first, endOffset, most, limit) - from);
+            long gapEnd = first.header().sizeInBytes() == RecordBatch.HEADER_BYTES ? first.nextOffset() : -1;
+            return new Range(this, from, lastEnd(first, endOffset, most, limit) - from, gapEnd);
         });
     }
 
@@ -245,12 +251,22 @@ public final class Segment {
         }
     }
 
-    /** Largest timestamp of the first batch; {@link TimeIndex#NO_TIMESTAMP} if there is none. */
-    long firstTimestamp(int limit) throws IOException {
+    /** {@link #maxTimestamp}, or the time of the last write if no record has a timestamp, as in Kafka. */
+    long lastTimeMs(Disk disk, int limit) throws IOException {
+        long largest = maxTimestamp();
+        return largest >= 0 || limit == 0 ? largest : disk.lastModifiedMs(path());
+    }
+
+    /**
+     * Largest timestamp of the first batch; {@link TimeIndex#NO_TIMESTAMP} if there is no batch. If it has no timestamp,
+     * the time of the last write when this was first asked.
+     */
+    long firstTimeMs(Disk disk, int limit) throws IOException {
         if (firstTimestamp == UNKNOWN && limit > 0) {
             BatchCursor cursor = new BatchCursor(file, path(), 0, limit, BatchCursor.STEP_WINDOW_BYTES);
             cursor.next();
-            firstTimestamp = cursor.header().maxTimestamp();
+            long largest = cursor.header().maxTimestamp();
+            firstTimestamp = largest >= 0 ? largest : disk.lastModifiedMs(path());
         }
         return limit == 0 ? TimeIndex.NO_TIMESTAMP : firstTimestamp;
     }

@@ -6,8 +6,8 @@ package io.raftlog.log;
  * <p>Immutable.
  *
  * @param nextOffset offset after its last batch
- * @param firstTimestamp largest timestamp of its first batch; -1 if there is none
- * @param maxTimestamp largest timestamp of all its batches; -1 if there is none
+ * @param firstTimestamp largest timestamp of its first batch, or else about when that was written; -1 if unknown
+ * @param maxTimestamp largest timestamp of all its batches, or else when the last was written; -1 if unknown
  * @param active whether it is the last one, to which batches are appended
  */
 public record SegmentInfo(

@@ -72,8 +72,12 @@ final class AppliedCommands {
         return state.copy();
     }
 
-    synchronized Optional<EpochEnd> endOf(int epoch) {
-        return state.endOf(epoch);
+    synchronized Optional<EpochEnd> endOf(int epoch, int leaderEpoch) {
+        return state.endOf(epoch, leaderEpoch);
+    }
+
+    synchronized int epochAt(long offset, int leaderEpoch) {
+        return state.epochAt(offset, leaderEpoch);
     }
 
     synchronized List<PartitionCheckpoint.Producer> producers() {

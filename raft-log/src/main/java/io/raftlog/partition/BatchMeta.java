@@ -64,6 +64,11 @@ public record BatchMeta(
         return new BatchMeta(sizeBytes, count, crc, maxTimestamp, producerId, producerEpoch, baseSequence, part);
     }
 
+    /** As if it were the first of its producer. */
+    BatchMeta atSequenceZero() {
+        return new BatchMeta(sizeBytes, count, crc, maxTimestamp, producerId, producerEpoch, 0, transaction);
+    }
+
     /** The marker that it is; null if it has records. */
     @Nullable
     TransactionMarker marker() {

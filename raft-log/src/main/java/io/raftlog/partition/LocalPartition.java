@@ -21,6 +21,8 @@ public interface LocalPartition {
 
     CompletableFuture<AppendResult> end(TransactionEnd end);
 
+    void allowResumption(long producerId);
+
     CompletableFuture<AppendResult> refuse(ByteBuffer batch, Refusal refusal);
 
     FetchResult fetch(long offset, int maxBytes, Isolation isolation);
@@ -50,14 +52,17 @@ public interface LocalPartition {
 
     Optional<PartitionReplica.TimedOffset> offsetForTime(long timestampMs);
 
-    /** The first record with the largest timestamp; empty if there is none or it is not committed yet. */
+    /** The first of the committed records with the largest timestamp; empty if none has a timestamp. */
     Optional<PartitionReplica.TimedOffset> largestTimestamp();
 
     /** See {@link PartitionState#lastStableOffset}. */
     long lastStableOffset();
 
     /** See {@link PartitionState#endOf}. */
-    Optional<EpochEnd> endOf(int epoch);
+    Optional<EpochEnd> endOf(int epoch, int leaderEpoch);
+
+    /** See {@link PartitionState#epochAt}. */
+    int epochAt(long offset, int leaderEpoch);
 
     /** The producers whose retries would be recognized here, in the order of their latest append, oldest first. */
     List<PartitionCheckpoint.Producer> producers();

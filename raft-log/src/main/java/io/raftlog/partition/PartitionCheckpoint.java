@@ -2,6 +2,7 @@ package io.raftlog.partition;
 
 import io.raftlog.log.CheckpointedExtent;
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.record.RecordBatch;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -27,17 +28,24 @@ public record PartitionCheckpoint(
      * The most recent batches of a producer, oldest first.
      *
      * @param transaction the latest one; null if it had none
+     * @param lastTimestamp the largest in its latest batch, which may be a marker; -1 if there is none
      */
     public record Producer(
             long id,
             short epoch,
             List<RecentBatch> newest,
-            @Nullable LatestTransaction transaction) {
+            @Nullable LatestTransaction transaction,
+            long lastTimestamp) {
         public Producer {
             newest = List.copyOf(newest);
         }
 
-        /** A producer without transactions. */
+        /** A producer whose records have no timestamp. */
+        public Producer(long id, short epoch, List<RecentBatch> newest, @Nullable LatestTransaction transaction) {
+            this(id, epoch, newest, transaction, RecordBatch.NO_TIMESTAMP);
+        }
+
+        /** A producer without transactions and timestamps. */
         public Producer(long id, short epoch, List<RecentBatch> newest) {
             this(id, epoch, newest, null);
         }

@@ -2,6 +2,7 @@ package io.raftlog.partition;
 
 import io.raftlog.partition.PartitionCheckpoint.Producer;
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.record.RecordBatch;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -18,6 +19,8 @@ import java.util.List;
  *
  *   format 2:  -2 8 | all of format 1 | transactions 4 | transaction…
  *   transaction:  place of its producer in the list above 4 | number 8 | first offset 8 | marker offset 8
+ *
+ *   if a producer has a timestamp:  -3 8 | all of the above | last timestamp 8 of each producer
  * </pre>
  *
  * Format 2 is written only if a producer had a transaction, so that older versions read all others.
@@ -27,6 +30,8 @@ public final class PartitionCheckpointCodec {
     private static final int FORMAT_WITH_TRANSACTIONS = 2;
     /** Stands where format 1 has a term, which is never negative. */
     private static final long HAS_TRANSACTIONS = -2;
+
+    private static final long HAS_TIMESTAMPS = -3;
 
     private static final int PREFIX_BYTES = 4 * Long.BYTES;
     private static final int EPOCH_BYTES = Integer.BYTES + Long.BYTES;
@@ -49,6 +54,9 @@ public final class PartitionCheckpointCodec {
 
     public static ByteBuffer encode(PartitionCheckpoint checkpoint) {
         ByteBuffer out = ByteBuffer.allocate(sizeOf(checkpoint));
+        if (hasTimestamps(checkpoint.producers())) {
+            out.putLong(HAS_TIMESTAMPS);
+        }
         boolean hasTransactions = transactionsIn(checkpoint) > 0;
         if (hasTransactions) {
             out.putLong(HAS_TRANSACTIONS);
@@ -73,7 +81,14 @@ public final class PartitionCheckpointCodec {
         if (hasTransactions) {
             putTransactions(out, checkpoint);
         }
+        if (hasTimestamps(checkpoint.producers())) {
+            checkpoint.producers().forEach(producer -> out.putLong(producer.lastTimestamp()));
+        }
         return out.flip();
+    }
+
+    private static boolean hasTimestamps(List<Producer> producers) {
+        return producers.stream().anyMatch(producer -> producer.lastTimestamp() != RecordBatch.NO_TIMESTAMP);
     }
 
     private static void putTransactions(ByteBuffer out, PartitionCheckpoint checkpoint) {
@@ -100,6 +115,9 @@ public final class PartitionCheckpointCodec {
                 + Integer.BYTES
                 + checkpoint.producers().size() * PRODUCER_BYTES
                 + batches * BATCH_BYTES
+                + (hasTimestamps(checkpoint.producers())
+                        ? (1 + checkpoint.producers().size()) * Long.BYTES
+                        : 0)
                 + (transactions == 0 ? 0 : Long.BYTES + Integer.BYTES + transactions * TRANSACTION_BYTES);
     }
 
@@ -107,10 +125,8 @@ public final class PartitionCheckpointCodec {
     public static PartitionCheckpoint decode(ByteBuffer content) {
         ByteBuffer in = content.duplicate();
         try {
-            boolean hasTransactions = in.getLong(in.position()) == HAS_TRANSACTIONS;
-            if (hasTransactions) {
-                in.getLong();
-            }
+            boolean hasTimestamps = skip(in, HAS_TIMESTAMPS);
+            boolean hasTransactions = skip(in, HAS_TRANSACTIONS);
             var applied = new EntryPosition(in.getLong(), in.getLong());
             long nextOffset = in.getLong();
             long logStartOffset = in.getLong();
@@ -118,6 +134,9 @@ public final class PartitionCheckpointCodec {
             List<Producer> producers = producers(in);
             if (hasTransactions) {
                 readTransactions(in, producers);
+            }
+            if (hasTimestamps) {
+                readTimestamps(in, producers);
             }
             var checkpoint = new PartitionCheckpoint(applied, nextOffset, logStartOffset, epochs, producers);
             if (in.hasRemaining()) {
@@ -127,6 +146,15 @@ public final class PartitionCheckpointCodec {
         } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
             throw new IllegalArgumentException("checkpoint of " + content.remaining() + " bytes is cut short", e);
         }
+    }
+
+    /** Whether the mark is next. */
+    private static boolean skip(ByteBuffer in, long mark) {
+        boolean found = in.getLong(in.position()) == mark;
+        if (found) {
+            in.getLong();
+        }
+        return found;
     }
 
     private static List<EpochStart> epochs(ByteBuffer in) {
@@ -172,6 +200,14 @@ public final class PartitionCheckpointCodec {
         }
         if (count == 0) {
             throw new IllegalArgumentException("checkpoint with an empty list of transactions");
+        }
+    }
+
+    private static void readTimestamps(ByteBuffer in, List<Producer> producers) {
+        producers.replaceAll(
+                each -> new Producer(each.id(), each.epoch(), each.newest(), each.transaction(), in.getLong()));
+        if (!hasTimestamps(producers)) {
+            throw new IllegalArgumentException("checkpoint with an empty list of timestamps");
         }
     }
 

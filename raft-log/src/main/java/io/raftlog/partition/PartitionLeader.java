@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The leader's side of appending, within one term: decides on batches in the order of their arrival, assigns offsets,
- * and proposes all waiting batches as one Raft entry while earlier entries are still in flight (group commit).
+ * and proposes all waiting batches as one Raft entry while earlier entries are still in flight (group commit). Any
+ * number of batches may wait: the ports limit what is in flight.
  *
  * <p>It ends with the first failed proposal: from then on it is unknown what the Raft log contains, so it must not
  * decide on further batches. {@link LeaderTerms} then settles the log with a barrier entry and starts a new one from
@@ -35,9 +36,9 @@ final class PartitionLeader {
     /**
      * @param maxEntryBytes largest total size of several batches in one entry; a larger batch gets an entry of its own
      * @param maxEntries largest number of entries in flight
-     * @param maxPendingBytes bytes waiting or in flight, above which appends are refused
+     * @param maxProducers with state in the partition, above which new ones are refused
      */
-    record Limits(int maxEntryBytes, int maxEntries, int maxPendingBytes) {}
+    record Limits(int maxEntryBytes, int maxEntries, int maxProducers) {}
 
     /** @param bytes as received: a read-only view would be copied for every follower */
     private record PendingBatch(
@@ -55,12 +56,12 @@ final class PartitionLeader {
     private final Executor executor;
     private final Runnable onFailure;
     private final ProposalPacer pace;
+    private final UnknownProducers unknown = new UnknownProducers();
 
     private final ArrayDeque<PendingBatch> waiting = new ArrayDeque<>();
     /** By base offset, waiting or in flight: a retry may arrive before the original is committed. */
     private final Map<Long, PendingBatch> pending = new HashMap<>();
 
-    private int pendingBytes;
     private int waitingBytes;
     private int entriesInFlight;
     private boolean proposing;
@@ -131,10 +132,7 @@ final class PartitionLeader {
         }
     }
 
-    /**
-     * Ends a transaction with a marker, unless it has ended. Not refused for lack of memory: readers wait for the
-     * marker, and it is small.
-     */
+    /** Ends a transaction with a marker, unless it has ended. */
     CompletableFuture<AppendResult> end(TransactionEnd end) {
         CompletableFuture<AppendResult> answer;
         synchronized (this) {
@@ -178,13 +176,36 @@ final class PartitionLeader {
             if (meta.sizeBytes() > RecordBatch.MAX_BYTES) {
                 return tooLarge(meta.sizeBytes());
             }
-            Admission admission = ahead.decide(meta);
+            Admission admission = decide(meta);
             if (!(admission instanceof Admission.Refused no)) {
                 return accept(admission, meta, batch, bytes);
             }
             refused = no;
         }
         return refusedByWhoLeads(refused.refusal());
+    }
+
+    /** Called under the lock. */
+    private Admission decide(BatchMeta batch) {
+        Admission admission = ahead.decide(unknown.resumes(batch) ? batch.atSequenceZero() : batch);
+        if (admission instanceof Admission.Refused no && no.refusal().code() == ErrorCode.UNKNOWN_PRODUCER) {
+            unknown.refused(batch);
+        } else if (batch.idempotent()
+                && ahead.rememberedProducers() >= limits.maxProducers()
+                && !ahead.remembers(batch.producerId())) {
+            // Evicting another producer could turn its retry into a duplicate.
+            return new Admission.Refused(new Refusal(
+                    ErrorCode.LIMIT_EXCEEDED,
+                    "the partition has state of " + limits.maxProducers()
+                            + " producers, the limit; idle ones expire after 15 minutes",
+                    "reuse producers instead of creating new ones, or raise partition.max.producers on every node"));
+        }
+        return admission;
+    }
+
+    /** See {@link UnknownProducers#allowResumption}. */
+    synchronized void allowResumption(long producerId) {
+        unknown.allowResumption(producerId);
     }
 
     /**
@@ -204,25 +225,18 @@ final class PartitionLeader {
     /** Called under the lock. */
     private CompletableFuture<AppendResult> accept(
             Admission admission, BatchMeta meta, RecordBatch batch, ByteBuffer bytes) {
-        if (admission instanceof Admission.Duplicate duplicate) {
-            return answerAgain(duplicate.baseOffset());
-        }
-        if (pendingBytes > 0 && pendingBytes + meta.sizeBytes() > limits.maxPendingBytes()) {
-            return refused(
-                    ErrorCode.BUSY,
-                    "%d bytes are waiting to be replicated, the limit is %d"
-                            .formatted(pendingBytes, limits.maxPendingBytes()));
-        }
-        return enqueue(meta, batch, bytes);
+        return admission instanceof Admission.Duplicate duplicate
+                ? answerAgain(duplicate.baseOffset())
+                : enqueue(meta, batch, bytes);
     }
 
     /** Called under the lock. */
     private CompletableFuture<AppendResult> enqueue(BatchMeta meta, RecordBatch batch, ByteBuffer bytes) {
         var accepted = new PendingBatch(ahead.nextOffset(), meta, batch, bytes.slice(), new CompletableFuture<>());
         ahead.evolve(new AppendBatches(term, accepted.baseOffset(), List.of(meta)));
+        unknown.appended(meta);
         waiting.add(accepted);
         pending.put(accepted.baseOffset(), accepted);
-        pendingBytes += meta.sizeBytes();
         waitingBytes += meta.sizeBytes();
         return accepted.answer();
     }
@@ -329,7 +343,6 @@ final class PartitionLeader {
             pace.settled();
             for (PendingBatch batch : entry) {
                 pending.remove(batch.baseOffset());
-                pendingBytes -= batch.meta().sizeBytes();
             }
             more = !waiting.isEmpty();
         }

@@ -39,9 +39,9 @@ public final class PartitionReplica implements LocalPartition {
     /**
      * @param segmentBytes size at which a new segment file is started
      * @param indexIntervalBytes bytes of log between two entries of the offset index
-     * @param maxInFlightBytes bytes waiting or in flight, above which appends are refused as BUSY
+     * @param maxProducers with state in the partition, above which new ones are refused
      */
-    public record Settings(int segmentBytes, int indexIntervalBytes, int maxInFlightBytes) {}
+    public record Settings(int segmentBytes, int indexIntervalBytes, int maxProducers) {}
 
     /**
      * How a replica that cannot catch up through the Raft log gets the files of another node.
@@ -128,7 +128,7 @@ public final class PartitionReplica implements LocalPartition {
     private static PartitionReplica open(
             PartitionId id, Path directory, Settings settings, Executor executor, Disk disk, @Nullable ReplicaSeed seed)
             throws IOException {
-        var limits = new PartitionLeader.Limits(MAX_ENTRY_BYTES, MAX_ENTRIES_IN_FLIGHT, settings.maxInFlightBytes());
+        var limits = new PartitionLeader.Limits(MAX_ENTRY_BYTES, MAX_ENTRIES_IN_FLIGHT, settings.maxProducers());
         var files = OpenFiles.open(directory, logSettings(settings), disk);
         return new PartitionReplica(id, new PartitionStateMachine(id, files, limits, executor, seed));
     }
@@ -202,6 +202,18 @@ public final class PartitionReplica implements LocalPartition {
     @Override
     public CompletableFuture<AppendResult> end(TransactionEnd end) {
         return asLeader(leader -> leader.end(end));
+    }
+
+    /**
+     * Lets a producer that was refused as unknown resume with the earliest batch that was refused. Only for producers that
+     * send their oldest unacknowledged batch again before any later one.
+     */
+    @Override
+    public void allowResumption(long producerId) {
+        PartitionLeader leader = machine.leader();
+        if (leader != null) {
+            leader.allowResumption(producerId);
+        }
     }
 
     private CompletableFuture<AppendResult> asLeader(Function<PartitionLeader, CompletableFuture<AppendResult>> work) {
@@ -351,12 +363,34 @@ public final class PartitionReplica implements LocalPartition {
 
     @Override
     public Optional<TimedOffset> largestTimestamp() {
-        return offsetForTime(machine.log().largestTimestamp());
+        long high = machine.log().largestTimestamp();
+        Optional<TimedOffset> largest = offsetForTime(Math.max(0, high));
+        if (largest.isPresent()) {
+            return largest;
+        }
+        // The files' largest timestamp is that of a deleted or an uncommitted record. Bisect for the next one.
+        long low = 0;
+        while (low < high) {
+            long middle = (low + high) >>> 1;
+            Optional<TimedOffset> found = offsetForTime(middle);
+            if (found.isEmpty()) {
+                high = middle;
+            } else {
+                largest = found;
+                low = Math.min(found.get().timestamp(), high - 1) + 1;
+            }
+        }
+        return largest;
     }
 
     @Override
-    public Optional<EpochEnd> endOf(int epoch) {
-        return machine.endOf(epoch);
+    public Optional<EpochEnd> endOf(int epoch, int leaderEpoch) {
+        return machine.endOf(epoch, leaderEpoch);
+    }
+
+    @Override
+    public int epochAt(long offset, int leaderEpoch) {
+        return machine.epochAt(offset, leaderEpoch);
     }
 
     @Override

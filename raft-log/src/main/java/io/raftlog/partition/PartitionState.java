@@ -4,8 +4,6 @@ import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
 import io.raftlog.partition.PartitionLogCommand.ForgetProducers;
-import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Refusal;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.record.TransactionMarker;
 import java.util.ArrayList;
@@ -28,12 +26,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to its owner.
  */
 final class PartitionState {
-    /**
-     * A leader refuses producers beyond this number. Entries from versions without that limit evict the least recently
-     * active one.
-     */
-    static final int MAX_PRODUCERS = 16_384;
-
     /** In the order of their latest append, oldest first. */
     private final Map<Long, ProducerSequence> producers;
     /** Leader epochs with records in the log, oldest first. */
@@ -107,17 +99,38 @@ final class PartitionState {
     }
 
     /**
-     * The end offset of this epoch, or of the last earlier one that has records (KIP-101); empty if every record is
-     * from a later epoch.
+     * Where a leader epoch ends, as Kafka answers it (KIP-101, KIP-279): at the first offset of the next epoch, or at
+     * the end of the log. A consumer whose position is not beyond that offset keeps it; without an answer it resets its
+     * position. So every epoch up to the leader's has an end, also if its records were deleted or it never had any.
+     *
+     * @param leaderEpoch the current one, which may have no records yet
+     * @return the last epoch up to {@code epoch} that has records in the log, or {@code epoch} if there is none; empty
+     *     only if {@code epoch} is negative or later than the leader's
      */
-    Optional<EpochEnd> endOf(int epoch) {
-        for (int i = epochs.size() - 1; i >= 0; i--) {
-            if (epochs.get(i).epoch() <= epoch) {
-                long end = i + 1 < epochs.size() ? epochs.get(i + 1).startOffset() : nextOffset;
-                return Optional.of(new EpochEnd(epochs.get(i).epoch(), end));
-            }
+    Optional<EpochEnd> endOf(int epoch, int leaderEpoch) {
+        if (epoch < 0 || epoch > leaderEpoch) {
+            return Optional.empty();
         }
-        return Optional.empty();
+        long end = nextOffset;
+        for (int i = epochs.size() - 1; i >= 0 && epoch < leaderEpoch && end > logStartOffset; i--) {
+            EpochStart start = epochs.get(i);
+            if (start.epoch() <= epoch) {
+                return Optional.of(new EpochEnd(start.epoch(), end));
+            }
+            end = Math.max(start.startOffset(), logStartOffset);
+        }
+        return Optional.of(new EpochEnd(epoch, end));
+    }
+
+    /** The epoch in which the record at this offset was appended; {@code leaderEpoch} for the end of the log. */
+    int epochAt(long offset, int leaderEpoch) {
+        int epoch = leaderEpoch;
+        long start = nextOffset;
+        for (int i = epochs.size() - 1; i >= 0 && offset < start; i--) {
+            epoch = epochs.get(i).epoch();
+            start = epochs.get(i).startOffset();
+        }
+        return epoch;
     }
 
     /** Leader epochs with records in the log, oldest first. */
@@ -134,11 +147,11 @@ final class PartitionState {
         if (sequence != null) {
             return sequence.admit(batch);
         }
-        if (batch.baseSequence() != 0) {
-            return ProducerSequence.unknown(batch);
-        }
-        // Evicting another producer could turn its retry into a duplicate.
-        return producers.size() < MAX_PRODUCERS ? Admission.ACCEPTED : new Admission.Refused(tooManyProducers());
+        return batch.baseSequence() == 0 ? Admission.ACCEPTED : ProducerSequence.unknown(batch);
+    }
+
+    boolean remembers(long producerId) {
+        return producers.containsKey(producerId);
     }
 
     /**
@@ -166,14 +179,6 @@ final class PartitionState {
                 .findFirst()
                 .orElse(nextOffset + 1);
         return new TransactionMarker(committed, first, stable);
-    }
-
-    private static Refusal tooManyProducers() {
-        return new Refusal(
-                ErrorCode.LIMIT_EXCEEDED,
-                "the partition has state of " + MAX_PRODUCERS + " producers, the limit",
-                "reuse producers instead of creating new ones; idle ones expire after 15 minutes, or"
-                        + " producer.id.expiration.ms if that is shorter");
     }
 
     int rememberedProducers() {
@@ -248,9 +253,6 @@ final class PartitionState {
                 sequence.append(batch, nextOffset);
             }
             producers.put(batch.producerId(), sequence);
-            if (producers.size() > MAX_PRODUCERS) {
-                evictOne();
-            }
         }
         nextOffset += batch.count();
     }
@@ -263,20 +265,9 @@ final class PartitionState {
                 openTransactions.add(nextOffset);
             }
         } else {
-            sequence.end(part.number(), batch.producerEpoch(), nextOffset);
+            sequence.end(part.number(), batch, nextOffset);
             if (before != null && before.open()) {
                 openTransactions.remove(before.firstOffset());
-            }
-        }
-    }
-
-    /** Never a producer with an open transaction: uncommitted records would become readable. */
-    private void evictOne() {
-        var eldest = producers.values().iterator();
-        while (eldest.hasNext()) {
-            if (!eldest.next().isOpen()) {
-                eldest.remove();
-                return;
             }
         }
     }
@@ -287,7 +278,7 @@ final class PartitionState {
                 && nextOffset == that.nextOffset
                 && logStartOffset == that.logStartOffset
                 && epochs.equals(that.epochs)
-                // The order decides which producer is evicted next, so it is part of the state.
+                // Checkpoints list the producers in this order, and are compared.
                 && Map.copyOf(producers).equals(Map.copyOf(that.producers))
                 && producers.keySet().stream()
                         .toList()

@@ -103,8 +103,12 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         return files.now().applied().nextOffset();
     }
 
-    Optional<EpochEnd> endOf(int epoch) {
-        return files.now().applied().endOf(epoch);
+    Optional<EpochEnd> endOf(int epoch, int leaderEpoch) {
+        return files.now().applied().endOf(epoch, leaderEpoch);
+    }
+
+    int epochAt(long offset, int leaderEpoch) {
+        return files.now().applied().epochAt(offset, leaderEpoch);
     }
 
     List<PartitionCheckpoint.Producer> producers() {

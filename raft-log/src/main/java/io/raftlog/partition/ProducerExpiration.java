@@ -20,10 +20,12 @@ import org.slf4j.LoggerFactory;
 final class ProducerExpiration {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerExpiration.class);
     /**
-     * Idle time that is enough while the number of producers is near its limit: several times as long as clients retry.
+     * Idle time that is enough while there are more than {@link #MANY_PRODUCERS}: several times as long as clients retry.
      * Most of them wrote one record and ended, as each {@code raftlog produce} does.
      */
     static final Duration CROWDED = Duration.ofMinutes(15);
+
+    static final int MANY_PRODUCERS = 8_192;
 
     private static final int NOTES_IN_THE_SHORTEST = 8;
 
@@ -56,7 +58,7 @@ final class ProducerExpiration {
 
     /** The idle time after which producers expire, given how many there are. */
     static Duration enough(Duration silence, int remembered) {
-        return remembered > PartitionState.MAX_PRODUCERS / 2 ? min(silence, CROWDED) : silence;
+        return remembered > MANY_PRODUCERS ? min(silence, CROWDED) : silence;
     }
 
     private static Duration min(Duration one, Duration other) {

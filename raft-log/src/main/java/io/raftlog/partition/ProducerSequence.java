@@ -2,6 +2,7 @@ package io.raftlog.partition;
 
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.record.RecordBatch;
 import io.raftlog.record.Sequences;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -18,28 +19,36 @@ import org.jspecify.annotations.Nullable;
 final class ProducerSequence {
     private final Deque<RecentBatch> newest;
     private short epoch;
+    private long lastTimestamp;
     private @Nullable LatestTransaction transaction;
 
     ProducerSequence(short epoch) {
-        this(epoch, new ArrayDeque<>(Sequences.REMEMBERED_BATCHES), null);
+        // Where producers are many, most write one batch.
+        this(epoch, new ArrayDeque<>(1), null, RecordBatch.NO_TIMESTAMP);
     }
 
-    private ProducerSequence(short epoch, Deque<RecentBatch> newest, @Nullable LatestTransaction transaction) {
+    private ProducerSequence(
+            short epoch, Deque<RecentBatch> newest, @Nullable LatestTransaction transaction, long lastTimestamp) {
+        this.lastTimestamp = lastTimestamp;
         this.epoch = epoch;
         this.newest = newest;
         this.transaction = transaction;
     }
 
     static ProducerSequence of(PartitionCheckpoint.Producer producer) {
-        return new ProducerSequence(producer.epoch(), new ArrayDeque<>(producer.newest()), producer.transaction());
+        return new ProducerSequence(
+                producer.epoch(),
+                new ArrayDeque<>(producer.newest()),
+                producer.transaction(),
+                producer.lastTimestamp());
     }
 
     PartitionCheckpoint.Producer checkpoint(long producerId) {
-        return new PartitionCheckpoint.Producer(producerId, epoch, List.copyOf(newest), transaction);
+        return new PartitionCheckpoint.Producer(producerId, epoch, List.copyOf(newest), transaction, lastTimestamp);
     }
 
     ProducerSequence copy() {
-        return new ProducerSequence(epoch, new ArrayDeque<>(newest), transaction);
+        return new ProducerSequence(epoch, new ArrayDeque<>(newest), transaction, lastTimestamp);
     }
 
     /** Its latest transaction here; null if it had none. */
@@ -94,7 +103,11 @@ final class ProducerSequence {
         if (batch.baseSequence() == expected) {
             return Admission.ACCEPTED;
         }
-        return isBehind(batch.baseSequence(), expected)
+        // A batch that overlaps a remembered one is no retry: some of its records may be new.
+        int last = Sequences.plus(batch.baseSequence(), batch.count() - 1);
+        return newest.size() == Sequences.REMEMBERED_BATCHES
+                        && isBehind(last, newest.getFirst().baseSequence())
+                        && isBehind(batch.baseSequence(), expected)
                 ? refused(
                         ErrorCode.DUPLICATE_TOO_OLD,
                         "producer %d sent sequence %d again, %d is next; only the newest %d batches are remembered"
@@ -107,6 +120,7 @@ final class ProducerSequence {
     }
 
     void append(BatchMeta batch, long baseOffset) {
+        lastTimestamp = batch.maxTimestamp();
         if (batch.producerEpoch() != epoch) {
             epoch = batch.producerEpoch();
             newest.clear();
@@ -122,9 +136,10 @@ final class ProducerSequence {
     }
 
     /** Ends the transaction with a marker at this offset. A later epoch in the marker fences the producer. */
-    void end(long number, short markerEpoch, long markerOffset) {
-        if (markerEpoch > epoch) {
-            epoch = markerEpoch;
+    void end(long number, BatchMeta marker, long markerOffset) {
+        lastTimestamp = marker.maxTimestamp();
+        if (marker.producerEpoch() > epoch) {
+            epoch = marker.producerEpoch();
             newest.clear();
         }
         LatestTransaction latest = transaction;
@@ -162,8 +177,8 @@ final class ProducerSequence {
     }
 
     /** Whether {@code sequence} is before {@code expected}, given that sequences wrap. */
-    private static boolean isBehind(int sequence, int expected) {
-        return ((expected - sequence) & Integer.MAX_VALUE) <= Integer.MAX_VALUE / 2;
+    static boolean isBehind(int sequence, int expected) {
+        return sequence != expected && ((expected - sequence) & Integer.MAX_VALUE) <= Integer.MAX_VALUE / 2;
     }
 
     /** The batch may be a retry: accepting it could duplicate it. */
@@ -189,6 +204,7 @@ final class ProducerSequence {
     public boolean equals(@Nullable Object other) {
         return other instanceof ProducerSequence that
                 && epoch == that.epoch
+                && lastTimestamp == that.lastTimestamp
                 && Objects.equals(transaction, that.transaction)
                 && newest.stream().toList().equals(that.newest.stream().toList());
     }

@@ -2,6 +2,7 @@ package io.raftlog.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.raftlog.log.KeyedLog.Entry;
 import io.raftlog.log.compaction.CleaningResult;
@@ -9,15 +10,23 @@ import io.raftlog.log.compaction.KeyOffsets;
 import io.raftlog.log.compaction.LogCleaner;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.ForgetfulDisk;
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatches;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class LogCleanerTest {
     private static final LogSettings SETTINGS = new LogSettings(1_000, 100);
@@ -46,6 +55,52 @@ class LogCleanerTest {
         assertThat(KeyedLog.entries(log)).extracting(Entry::offset).containsExactly(9L, 10L);
         assertThat(log.sizeBytes())
                 .isEqualTo(batches.stream().mapToInt(RecordBatch::sizeInBytes).sum());
+    }
+
+    @Test
+    void aReadGoesOnPastEmptyBatchesToTheNextRecord() throws IOException {
+        PartitionLog log = open();
+        put(log, "a", "1");
+        put(log, "b", "1");
+        put(log, "b", null);
+        log.roll();
+        cleaner.clean(log, 3, 0, 0);
+        cleaner.clean(log, 3, 0, 1);
+        put(log, "z", "end");
+
+        for (int maxBytes : new int[] {1, 1 << 20}) {
+            try (StoredBatches found = log.find(1, 4, maxBytes)) {
+                var sent = new ByteArrayOutputStream();
+                while (sent.size() < found.sizeInBytes()) {
+                    found.transferTo(Channels.newChannel(sent), sent.size());
+                }
+
+                assertThat(RecordBatches.in(found.read()))
+                        .extracting(RecordBatch::baseOffset, RecordBatch::count)
+                        .containsExactly(tuple(1L, 0), tuple(3L, 1));
+                assertThat(ByteBuffer.wrap(sent.toByteArray())).isEqualTo(found.read());
+            }
+        }
+        assertThat(RecordBatches.in(Batches.read(log, 1, 3, 1))).hasSize(1);
+    }
+
+    @Test
+    void recordsWithoutATimestampAreAsOldAsTheirFileAlsoAfterCompaction(@TempDir Path real) throws IOException {
+        var retention = new RetentionPolicy(1_000, -1);
+        var policy = new LogPolicy(1 << 20, 1_000, Optional.of(retention), Optional.empty());
+        try (PartitionLog log = PartitionLog.open(real, SETTINGS, new LocalDisk())) {
+            var untimed = new Entry(0, "a", "1", RecordBatch.NO_TIMESTAMP);
+            KeyedLog.append(log, CompressionCodec.NONE, List.of(untimed, untimed));
+            Files.setLastModifiedTime(log.view().active().path(), FileTime.fromMillis(5_000));
+
+            assertThat(policy.ends(log.segments().get(0), 6_000)).isFalse();
+            assertThat(policy.ends(log.segments().get(0), 6_001)).isTrue();
+            log.roll();
+            assertThat(cleaner.clean(log, 2, 0, 0).removedRecords()).isOne();
+
+            assertThat(retention.startOffset(log.segments(), 0, 2, 6_000)).isZero();
+            assertThat(retention.startOffset(log.segments(), 0, 2, 6_001)).isEqualTo(2);
+        }
     }
 
     @Test

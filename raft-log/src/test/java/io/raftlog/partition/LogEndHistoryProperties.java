@@ -58,7 +58,7 @@ class LogEndHistoryProperties {
     void theIdleTimeIsShortenedOnlyIfThereAreManyProducers() {
         Duration day = Duration.ofDays(1);
         Duration shorter = Duration.ofMinutes(10);
-        int half = PartitionState.MAX_PRODUCERS / 2;
+        int half = ProducerExpiration.MANY_PRODUCERS;
 
         assertThat(ProducerExpiration.enough(day, half)).isEqualTo(day);
         assertThat(ProducerExpiration.enough(day, half + 1)).isEqualTo(ProducerExpiration.CROWDED);

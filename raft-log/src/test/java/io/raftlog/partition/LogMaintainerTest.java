@@ -57,7 +57,7 @@ class LogMaintainerTest {
         OpenFiles files = OpenFiles.open(directory, new LogSettings(1 << 20, 4096), new LocalDisk());
         log = files.log();
         machine = new PartitionStateMachine(
-                id, files, new PartitionLeader.Limits(1 << 20, 2, 1 << 20), Runnable::run, null);
+                id, files, new PartitionLeader.Limits(1 << 20, 2, Integer.MAX_VALUE), Runnable::run, null);
         machine.opened(group);
         machine.leaderReady(TERM);
         maintainer = new LogMaintainer(id, machine, this::advance, () -> replicatedFrom);

@@ -12,6 +12,7 @@ import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 
 class PartitionLeaderTest {
     private static final long TERM = 3;
+    private static final int MAX_PRODUCERS = 10;
     private static final Duration DEADLINE = Duration.ofSeconds(30);
 
     private final HeldRaftGroup group = new HeldRaftGroup();
@@ -28,7 +30,7 @@ class PartitionLeaderTest {
             TERM,
             new PartitionState(),
             group,
-            new PartitionLeader.Limits(1_100, 1, 2_000),
+            new PartitionLeader.Limits(1_100, 1, MAX_PRODUCERS),
             () -> 0,
             Runnable::run,
             failures::incrementAndGet,
@@ -67,20 +69,6 @@ class PartitionLeaderTest {
                 .singleElement()
                 .isInstanceOfSatisfying(
                         AppendBatches.class, only -> assertThat(only.batches()).hasSize(3));
-    }
-
-    @Test
-    void batchesOfOneCallHaveSeparateResults() {
-        String kilobyte = "x".repeat(1_000);
-        var answers = leader.append(List.of(Batches.of("a"), Batches.of(kilobyte), Batches.of("b")));
-        var late = leader.append(List.of(Batches.of(kilobyte), Batches.of("c")));
-        while (!group.held.isEmpty()) {
-            group.commitNext();
-        }
-
-        assertThat(answers).allMatch(CompletableFuture::isDone);
-        assertThat(code(late.get(0))).isEqualTo(ErrorCode.BUSY);
-        assertThat(late.get(1)).isCompletedWithValue(appended(3));
     }
 
     @Test
@@ -233,16 +221,51 @@ class PartitionLeaderTest {
     }
 
     @Test
-    void aboveTheLimitAnAppendIsRefusedAndTakesNoOffset() {
-        String kilobyte = "x".repeat(1_000);
-        append(Batches.of(kilobyte));
-        var refused = append(Batches.of(kilobyte));
-        group.commitNext();
-        var next = append(Batches.of("y"));
+    void batchesWaitInTheirOrderHoweverManyThereAre() {
+        ByteBuffer megabyte = Batches.of("x".repeat(1_000_000));
+        var answers = leader.append(Collections.nCopies(40, megabyte));
+        while (!group.held.isEmpty()) {
+            group.commitNext();
+        }
+
+        for (int i = 0; i < answers.size(); i++) {
+            assertThat(answers.get(i)).isCompletedWithValue(appended(i));
+        }
+    }
+
+    @Test
+    void anUnknownProducerResumesOnlyWithItsEarliestBatchAndOnlyIfItIsAllowedTo() {
+        assertThat(code(append(Batches.of(9, 6, "overtakes")))).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
+        assertThat(code(append(Batches.of(9, 6, "overtakes")))).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
+        leader.allowResumption(9);
+        assertThat(code(append(Batches.of(9, 5, "earlier")))).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
+        leader.allowResumption(9);
+        assertThat(code(append(Batches.of(9, 6, "overtakes")))).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
+
+        var resumed = leader.append(
+                List.of(Batches.of(9, 5, "earlier"), Batches.of(9, 6, "overtakes"), Batches.of(9, 5, "earlier")));
         group.commitNext();
 
-        assertThat(code(refused)).isEqualTo(ErrorCode.BUSY);
-        assertThat(next).isCompletedWithValue(appended(1));
+        assertThat(resumed)
+                .map(answer -> answer.getNow(null))
+                .containsExactly(appended(0), appended(1), new AppendResult.Appended(0, true, 0));
+        assertThat(code(append(Batches.of(9, 4, "never appended")))).isEqualTo(ErrorCode.OUT_OF_ORDER_SEQUENCE);
+    }
+
+    @Test
+    void aFullPartitionRefusesNewProducersAndEvictsNoneUntilOneExpires() {
+        for (int producer = 0; producer < MAX_PRODUCERS; producer++) {
+            append(Batches.of(producer, 0, "a"));
+            group.commitNext();
+        }
+
+        assertThat(code(append(Batches.of(MAX_PRODUCERS, 0, "a")))).isEqualTo(ErrorCode.LIMIT_EXCEEDED);
+        assertThat(append(Batches.of(0, 0, "a"))).isCompletedWithValue(new AppendResult.Appended(0, true, 0));
+
+        leader.forgotten(new PartitionLogCommand.ForgetProducers(TERM, 1));
+        var admitted = append(Batches.of(MAX_PRODUCERS, 0, "a"));
+        group.commitNext();
+        assertThat(admitted).isCompletedWithValue(appended(MAX_PRODUCERS));
     }
 
     private CompletableFuture<AppendResult> append(ByteBuffer batch) {

@@ -95,7 +95,10 @@ class PartitionStateProperties {
         if (remembered) {
             return "Duplicate";
         }
-        return batch.baseSequence() < next
+        int oldest = sameEpoch.size() - Sequences.REMEMBERED_BATCHES;
+        return oldest >= 0
+                        && batch.baseSequence() + batch.count()
+                                <= sameEpoch.get(oldest).baseSequence()
                 ? ErrorCode.DUPLICATE_TOO_OLD.name()
                 : ErrorCode.OUT_OF_ORDER_SEQUENCE.name();
     }

@@ -33,7 +33,8 @@ final class ReplicaCluster implements AutoCloseable {
     /** A leader without followers steps down after this time; tests that stop its followers need some of it. */
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
 
-    private static final PartitionReplica.Settings SETTINGS = new PartitionReplica.Settings(4 << 20, 4096, 32 << 20);
+    private static final PartitionReplica.Settings SETTINGS =
+            new PartitionReplica.Settings(4 << 20, 4096, Integer.MAX_VALUE);
 
     final PartitionId partition = new PartitionId(PartitionId.toTopicId(UUID.randomUUID()), 0);
 

@@ -58,7 +58,10 @@ final class ReplicaProcess {
         var host = RaftHost.start(config, group -> {
             try {
                 var opened = PartitionReplica.open(
-                        id, directory.resolve("log"), new PartitionReplica.Settings(1 << 20, 4096, 32 << 20), executor);
+                        id,
+                        directory.resolve("log"),
+                        new PartitionReplica.Settings(1 << 20, 4096, Integer.MAX_VALUE),
+                        executor);
                 replica.set(opened);
                 return opened.machine();
             } catch (IOException e) {

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedReplica implements RaftGroupHandle {
     private static final Path DIRECTORY = Path.of("/partition");
-    private static final PartitionReplica.Settings SETTINGS = new PartitionReplica.Settings(700, 150, 4_000);
+    private static final PartitionReplica.Settings SETTINGS =
+            new PartitionReplica.Settings(700, 150, Integer.MAX_VALUE);
 
     /** The same object on all nodes that have the entry; two entries with equal content are different. */
     static final class Entry {

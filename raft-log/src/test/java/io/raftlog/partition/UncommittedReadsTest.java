@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.record.CompressionCodec;
+import io.raftlog.record.RecordBatchBuilder;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
@@ -31,7 +34,7 @@ class UncommittedReadsTest {
     void lead() throws IOException {
         var id = new PartitionId(PartitionId.toTopicId(UUID.randomUUID()), 0);
         replica = PartitionReplica.open(
-                id, directory, new PartitionReplica.Settings(1 << 20, 4096, 1 << 20), Runnable::run);
+                id, directory, new PartitionReplica.Settings(1 << 20, 4096, Integer.MAX_VALUE), Runnable::run);
         machine = (PartitionStateMachine) replica.machine();
         machine.opened(group);
         machine.leaderReady(TERM);
@@ -68,9 +71,41 @@ class UncommittedReadsTest {
         assertThat(replica.offsetForTime(0)).isEmpty();
     }
 
-    /** The entry is in this node's Raft log and on its disk, and nowhere else. */
+    @Test
+    void theLargestTimestampIsThatOfARecordThatCanBeRead() {
+        long[] timestamps = {900, 10, 30, 20, 30};
+        for (int i = 0; i < timestamps.length; i++) {
+            commit(write(dated(timestamps[i])), i);
+        }
+        assertThat(replica.largestTimestamp()).hasValue(new PartitionReplica.TimedOffset(0, 900));
+
+        replica.advanceLogStart(1);
+        commit(group.held.element(), timestamps.length);
+        assertThat(replica.largestTimestamp()).hasValue(new PartitionReplica.TimedOffset(2, 30));
+    }
+
+    @Test
+    void anUncommittedRecordDoesNotHideTheLargestTimestamp() {
+        commit(write(dated(10)), 0);
+
+        write(dated(20));
+
+        assertThat(replica.largestTimestamp()).hasValue(new PartitionReplica.TimedOffset(0, 10));
+    }
+
+    private static ByteBuffer dated(long timestamp) {
+        var builder = new RecordBatchBuilder(CompressionCodec.NONE, 1_000);
+        builder.tryAppend(timestamp, null, ByteBuffer.allocate(1), List.of());
+        return builder.build(-1, (short) -1, -1);
+    }
+
     private HeldRaftGroup.Held write(String value) {
-        replica.append(Batches.of(value));
+        return write(Batches.of(value));
+    }
+
+    /** The entry is in this node's Raft log and on its disk, and nowhere else. */
+    private HeldRaftGroup.Held write(ByteBuffer batch) {
+        replica.append(batch);
         HeldRaftGroup.Held proposed = group.held.element();
         long index = machine.log().endOffset();
         machine.write(

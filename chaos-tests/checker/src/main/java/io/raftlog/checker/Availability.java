@@ -20,7 +20,8 @@ import java.util.stream.Stream;
  *
  * <p>Time without a majority does not count: from a nemesis event with {@code x.majority} false to the next with true.
  * Nor does a send that failed ({@code fail}), unless its error is one of the {@code unavailable_errors}: a healthy
- * cluster would have refused it, too.
+ * cluster would have refused it, too. Sends with {@code x.untimed} are ignored: their client pauses, so its gaps
+ * say nothing of the cluster.
  */
 final class Availability implements Detector {
     @Override
@@ -32,6 +33,7 @@ final class Availability implements Detector {
         List<Operation> sends = Stream.of("send", "txn")
                 .flatMap(function -> facts.operations(function).stream())
                 .filter(operation -> !operation.writes().isEmpty() && !isRefused(operation, settings))
+                .filter(operation -> !operation.flag("untimed"))
                 .sorted(Comparator.comparingLong(Operation::begin))
                 .toList();
         MajorityTime clock = new MajorityTime(facts.history().events());

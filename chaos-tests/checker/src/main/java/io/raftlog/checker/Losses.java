@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * Finds records that were lost. Linear. Offsets below the start of the log are ignored, because those records may have
- * been deleted.
+ * been deleted. Compacted partitions are left to {@link CompactedKeys}.
  *
  * <ul>
  *   <li>{@code lost-acked}: its send had succeeded before the final scan began, which does not contain it
@@ -29,6 +29,7 @@ final class Losses implements Detector {
     @Override
     public Stream<Finding> find(Facts facts, Settings settings) {
         return facts.partitions().stream()
+                .filter(partition -> !partition.isCompacted())
                 .flatMap(partition -> Stream.concat(
                         partition.scan().stream().flatMap(scan -> missing(partition, scan)),
                         passedOver(partition, settings)));

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 /**
  * {@code offset-gap}: the final scan does not contain every offset from the start of the log on. Not checked if {@code
- * gapless} is off (compacted topics), nor in partitions with transactions, whose control records take offsets. One
+ * gapless} is off, in compacted partitions, nor in those with transactions, whose control records take offsets. One
  * finding per gap; n log n.
  */
 final class OffsetGaps implements Detector {
@@ -21,7 +21,7 @@ final class OffsetGaps implements Detector {
             return Stream.empty();
         }
         return facts.partitions().stream()
-                .filter(partition -> !partition.inTransactions())
+                .filter(partition -> !partition.inTransactions() && !partition.isCompacted())
                 .flatMap(partition -> partition.scan().stream().flatMap(scan -> inScan(partition, scan)));
     }
 

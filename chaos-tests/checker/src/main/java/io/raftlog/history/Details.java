@@ -20,6 +20,12 @@ import org.jspecify.annotations.Nullable;
  *   idempotent         false: no idempotence          retries     the number of retries by the client
  *   commit             of a txn: {key:offset} committed with it   from  of a txn: for each send its input as [key,offset]
  *   id                 of a topic                     majority    of a nemesis event: whether a majority is healthy from now on
+ *   k, tombstone       of a send to a compacted partition: its record key; true if it deletes the key
+ *   conn               of a send that is one request and is never repeated: its connection
+ *   untimed            true: this send does not measure availability
+ *   epochs             of a final: {key:[offset,…]}, the first record of each leader epoch
+ *   reset              of a commit: the member's auto.offset.reset, earliest or latest
+ *   retention          of a begin: false if only a trim deletes records
  * </pre>
  *
  * <p>Immutable.

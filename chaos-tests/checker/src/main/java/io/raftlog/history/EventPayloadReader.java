@@ -36,7 +36,7 @@ final class EventPayloadReader {
         }
         return switch (function) {
             case "send", "poll", "txn", "final", "dump" -> new EventPayload.Steps(steps());
-            case "commit", "committed", "begin", "end" -> new EventPayload.Offsets(offsets());
+            case "commit", "committed", "begin", "end", "trim" -> new EventPayload.Offsets(offsets());
             case "assign", "subscribe", "seek", "joined", "revoked" -> new EventPayload.Keys(keys());
             case "create", "delete", "describe" -> new EventPayload.Topics(topics());
             default -> other();

@@ -14,6 +14,7 @@
  *   send, poll, txn, final, dump         micro-operations  ["s",key,value] → ["s",key,[offset or null,value]]
  *                                                          ["p"] → ["p",{key:[[offset,value],…],…}]
  *   commit, committed, begin, end        {key:offset,…}; null if there is none
+ *   trim                                 {key:offset,…}: the requested log start
  *   assign, subscribe, seek,             [key,…]
  *   joined, revoked
  *   create, delete, describe             {name:id,…}; null if there is none (or name, or [name,id])

@@ -2,7 +2,11 @@ package io.raftlog.kafka;
 
 import io.raftlog.common.JavaProgram;
 import java.io.IOException;
+import java.io.Writer;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -12,14 +16,36 @@ import java.util.concurrent.TimeUnit;
  */
 final class Application implements AutoCloseable {
     private final ProcessBuilder program;
+    private final Path printed;
     private Process process;
 
+    /** Starts a class of the tests' class path. */
     Application(Class<?> main, String... arguments) throws IOException {
-        Path printed = Path.of("target", main.getSimpleName() + ".log");
-        program = JavaProgram.of(main, arguments).redirectOutput(printed.toFile());
+        this(main.getSimpleName(), JavaProgram.of(main, arguments));
+    }
+
+    Application(String name, ProcessBuilder command) throws IOException {
+        printed = Path.of("target", name + ".log").toAbsolutePath();
+        program = command.redirectErrorStream(true).redirectOutput(printed.toFile());
         process = program.start();
         // What is printed after a kill is added.
         program.redirectOutput(ProcessBuilder.Redirect.appendTo(printed.toFile()));
+    }
+
+    /** Writes a properties file, and returns its path as an argument for an application. */
+    static String writeSettings(Path file, Map<String, String> settings) throws IOException {
+        Properties properties = new Properties();
+        properties.putAll(settings);
+        try (Writer writer = Files.newBufferedWriter(file)) {
+            properties.store(writer, null);
+        }
+        return file.toString();
+    }
+
+    void assertRunning() {
+        if (!process.isAlive()) {
+            throw new AssertionError("the application ended with " + process.exitValue() + "; see " + printed);
+        }
     }
 
     /** With {@code kill -9}: it neither ends its transactions nor leaves its groups. */

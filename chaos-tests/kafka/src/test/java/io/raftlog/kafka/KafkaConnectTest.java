@@ -6,19 +6,12 @@ import static org.awaitility.Awaitility.await;
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
 import io.raftlog.tier.Slow;
-import java.io.IOException;
 import java.io.PrintWriter;
-import java.io.Writer;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Properties;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -30,10 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Slow("a Connect worker that is killed and starts again")
 @RaftlogCluster(nodes = 4)
 class KafkaConnectTest {
-    private static final String LISTENER = "http://127.0.0.1:22741";
     private static final String SINK = """
             {"name": "copy", "config": {
-              "connector.class": "org.apache.kafka.connect.file.FileStreamSinkConnector",
+              "connector.class": "io.raftlog.examples.connect.FileSink",
               "file": "%s", "topics": "lines", "consumer.override.isolation.level": "read_committed"}}
             """;
 
@@ -58,12 +50,13 @@ class KafkaConnectTest {
         }
 
         try (PrintWriter log = new PrintWriter(Files.newBufferedWriter(file), true);
-                Application worker = new Application(ConnectDistributed.class, settings(cluster.kafkaServers()))) {
+                Application worker = new Application(
+                        ConnectDistributed.class, ConnectWorker.settings(cluster.kafkaServers(), folder))) {
             Runnable writeLine = () -> {
                 lines.add("line " + lines.size());
                 log.println(lines.get(lines.size() - 1));
             };
-            create(source);
+            ConnectWorker.create(source);
             clients.untilWritten("lines", writeLine);
             cluster.killLeader("lines", 0);
             clients.untilWritten("lines", writeLine);
@@ -74,38 +67,9 @@ class KafkaConnectTest {
             assertThat(clients.read("lines", read -> read.size() >= lines.size()))
                     .extracting(ConsumerRecord::value)
                     .containsExactlyElementsOf(lines);
-            create(SINK.formatted(copy));
+            ConnectWorker.create(SINK.formatted(copy));
             awaitLines(copy, lines);
         }
-    }
-
-    private String settings(String servers) throws IOException {
-        Properties settings = new Properties();
-        settings.putAll(Page.settings("config.storage.topic"));
-        settings.put("bootstrap.servers", servers);
-        settings.put("listeners", LISTENER);
-        settings.put("exactly.once.source.support", "enabled");
-        // Do not look through all of the class path for connectors.
-        settings.put("plugin.discovery", "service_load");
-        Path file = folder.resolve("worker.properties");
-        try (Writer writer = Files.newBufferedWriter(file)) {
-            settings.store(writer, null);
-        }
-        return file.toString();
-    }
-
-    private static void create(String connector) {
-        HttpRequest request = HttpRequest.newBuilder(URI.create(LISTENER + "/connectors"))
-                .header("Content-Type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofString(connector))
-                .build();
-        await().atMost(KafkaClients.DEADLINE)
-                .ignoreExceptionsInstanceOf(IOException.class)
-                .untilAsserted(() -> {
-                    HttpResponse<String> answer =
-                            HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
-                    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(201);
-                });
     }
 
     private static void awaitLines(Path file, List<String> lines) {

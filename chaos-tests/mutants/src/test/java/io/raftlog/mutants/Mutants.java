@@ -20,7 +20,7 @@ final class Mutants {
     /** M24 is the checker's own. */
     static final List<String> NUMBERS = List.of(
             "M1", "M2", "M3", "M4", "M5", "M6", "M7", "M8", "M9", "M10", "M11", "M12", "M13", "M14", "M15", "M16",
-            "M17", "M18", "M19", "M20", "M21", "M22", "M23", "M25", "M26", "M27");
+            "M17", "M18", "M19", "M20", "M21", "M22", "M23", "M25", "M26", "M27", "M28", "M29", "M30");
 
     private static final String LOG = "io.raftlog.log.";
     private static final String PARTITION = "io.raftlog.partition.";
@@ -187,8 +187,8 @@ final class Mutants {
                     "M10-partition",
                     "which producer is forgotten is left to chance",
                     List.of(in(PARTITION + "PartitionState", "append")
-                            .calls("java.util.Map", "size")
-                            .becomes(PARTITION + "PartitionBugs#roughSize")),
+                            .calls("java.util.Map", "remove")
+                            .becomes(PARTITION + "PartitionBugs#removeAndSometimesForget")),
                     new Detector(
                             RAFT_LOG,
                             PARTITION + "ApplyDeterminismProperties",
@@ -388,8 +388,9 @@ final class Mutants {
                             PURE,
                             "success: true")));
 
-    static final List<Mutant> ALL =
-            Stream.concat(OTHERS.stream(), TransactionMutants.ALL.stream()).toList();
+    static final List<Mutant> ALL = Stream.of(OTHERS, TransactionMutants.ALL, KafkaPortMutants.ALL)
+            .flatMap(List::stream)
+            .toList();
 
     private Mutants() {}
 

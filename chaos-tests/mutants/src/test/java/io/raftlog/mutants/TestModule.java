@@ -6,7 +6,8 @@ import java.nio.file.Path;
 enum TestModule {
     CLIENT("client-sdk/client"),
     RAFT_LOG("raft-log"),
-    PARTITION_MANAGER("partition-manager");
+    PARTITION_MANAGER("partition-manager"),
+    TOOLS("tools");
 
     private static final Path REPOSITORY = Path.of("../..").toAbsolutePath().normalize();
 

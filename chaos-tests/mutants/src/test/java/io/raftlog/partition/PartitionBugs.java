@@ -9,10 +9,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** Bugs of a partition. */
 public final class PartitionBugs {
     private PartitionBugs() {}
+
+    /** Knows no end of a leader epoch if all records in the log are from later ones. */
+    public static Optional<EpochEnd> endOfRetainedEpoch(PartitionState state, int epoch, int leaderEpoch) {
+        return state.endOf(epoch, leaderEpoch)
+                .filter(end -> state.epochs().stream().anyMatch(start -> start.epoch() <= epoch));
+    }
 
     /** Acknowledges a batch before it is committed. */
     public static CompletableFuture<ByteBuffer> acknowledged(
@@ -87,8 +94,9 @@ public final class PartitionBugs {
         return true;
     }
 
-    /** Now and then a producer is forgotten although there is room. */
-    public static int roughSize(Map<?, ?> producers) {
-        return new Random().nextInt(20) == 0 ? Integer.MAX_VALUE : producers.size();
+    /** Now and then a producer is forgotten when it appends. */
+    public static @Nullable Object removeAndSometimesForget(Map<?, ?> producers, Object id) {
+        Object removed = producers.remove(id);
+        return new Random().nextInt(20) == 0 ? null : removed;
     }
 }

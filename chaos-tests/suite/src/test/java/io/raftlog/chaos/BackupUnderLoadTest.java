@@ -86,9 +86,8 @@ class BackupUnderLoadTest {
         try (LocalCluster target = started("target", 24_301);
                 RaftlogClient client = RaftlogClient.connect(target.bootstrapServers())) {
             target.kill(3);
-            Restore restore =
-                    new Restore(client, folder.resolve("backups"), new Restore.Options(Set.of(), 0, Map.of(), false));
-            restore.apply(restore.plan(), bytes -> {});
+            Restore restore = new Restore(client, folder.resolve("backups"), Restore.Options.DEFAULT);
+            restore.apply(restore.plan(), bytes -> {}, warning -> {});
             // It gets everything from the others, and then one of these is gone.
             target.restart(3, DEADLINE, ready -> {});
             await().atMost(DEADLINE).until(() -> hasAllReplicas(client, WRITTEN) && hasAllReplicas(client, COMPACTED));

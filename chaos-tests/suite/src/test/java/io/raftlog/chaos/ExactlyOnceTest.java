@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Slow("writes while nodes and members are killed")
 class ExactlyOnceTest {
     private static final int SECONDS = Integer.getInteger("raftlog.exactly.once.seconds", 20);
-    private static final long SEED = Long.getLong("raftlog.exactly.once.seed", System.nanoTime());
+    private static final long SEED = Long.getLong("raftlog.seed", System.nanoTime());
     private static final int PARTITIONS = 4;
     private static final int MEMBERS = 3;
     private static final Duration DEADLINE = Duration.ofMinutes(2);
@@ -54,7 +54,7 @@ class ExactlyOnceTest {
 
     @Test
     void eachNumberIsCopiedOnceAndTheRunningSumIsRight() throws Exception {
-        System.out.println("raftlog.exactly.once.seed=" + SEED);
+        System.out.println("raftlog.seed=" + SEED);
         LocalCluster cluster = LocalCluster.create(
                 directory.resolve("cluster"),
                 LocalCluster.Layout.DEFAULT

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 class GroupChaosTest {
     private static final int RECORDS = Integer.getInteger("raftlog.group.records", 20_000);
     private static final int SECONDS = Integer.getInteger("raftlog.group.seconds", 12);
-    private static final long SEED = Long.getLong("raftlog.group.seed", System.nanoTime());
+    private static final long SEED = Long.getLong("raftlog.seed", System.nanoTime());
     private static final int MEMBERS = 4;
     private static final int PARTITIONS = 8;
     private static final String TOPIC = "orders";
@@ -71,7 +71,7 @@ class GroupChaosTest {
 
     @Test
     void everyRecordIsDeliveredAndNoOffsetGoesBack() throws Exception {
-        System.out.println("raftlog.group.seed=" + SEED);
+        System.out.println("raftlog.seed=" + SEED);
         try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers())) {
             client.admin()
                     .createTopic(NewTopic.of(TOPIC).withPartitions(PARTITIONS).withReplicationFactor(3))

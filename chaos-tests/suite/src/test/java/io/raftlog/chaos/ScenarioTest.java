@@ -41,6 +41,9 @@ class ScenarioTest {
     private static final Duration WORK = Duration.ofSeconds(12);
     private static final int ACKS_BEFORE = 100;
 
+    /** Kafka's library adds six workloads. With the usual rate, two processors would have no time left for a failover. */
+    private static final double KAFKA_SENDS_PER_SECOND = 100;
+
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
@@ -156,9 +159,12 @@ class ScenarioTest {
         Path report = folder.resolve("report");
         try (Testbed testbed = testbedOf.apply(cluster)) {
             cluster.start();
-            VerifyPlan plan = VerifyPlan.scenario(WorkloadPlan.of("scenario", SEED), WORK, List.of(faults), report);
+            ClientLibrary clients = clientsOf.apply(cluster);
+            WorkloadPlan usual = WorkloadPlan.of("scenario", SEED);
+            WorkloadPlan workload = clients instanceof KafkaLibrary ? usual.withRate(KAFKA_SENDS_PER_SECOND) : usual;
+            VerifyPlan plan = VerifyPlan.scenario(workload, WORK, List.of(faults), report);
 
-            VerifyResult result = Verification.run(testbed, clientsOf.apply(cluster), plan, step -> {});
+            VerifyResult result = Verification.run(testbed, clients, plan, step -> {});
 
             assertThat(result.verdict())
                     .as(() -> "see " + report + "\n" + verdict(report))

@@ -27,7 +27,7 @@ class ClassArchivesTest {
         assumeTrue(Files.exists(dumped), "only mvn -P full verify makes archives of classes");
         Path launcher = classes.resolveSibling("dist").resolve("bin/raftlog");
 
-        assertThat(dumped).content().as("log lines that the launcher waits for").doesNotContain("raftlog: no \"");
+        assertThat(dumped).content().as("what the training run waits for").doesNotContain("raftlog: no ");
         assertThat(run(launcher, "version"))
                 .containsPattern("io\\.raftlog\\.tools\\.cli\\.Main .*\\Q" + MAPPED + "\\E");
         assertThat(run(launcher, "server", "start", "--help"))

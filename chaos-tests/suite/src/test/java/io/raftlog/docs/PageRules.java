@@ -26,6 +26,22 @@ class PageRules {
     }
 
     @Test
+    void thePageOnKafkaNamesTheVersionsThatTheTestsRun() throws IOException {
+        String poms =
+                Repository.read("chaos-tests/programs/pom.xml") + Repository.read("chaos-tests/programs/flink/pom.xml");
+        String page = Repository.read("docs/kafka.md");
+
+        assertThat(Pattern.compile("<[a-z.]+\\.version>(.+)</").matcher(poms).results())
+                .isNotEmpty()
+                .allSatisfy(version -> assertThat(page).contains(" " + version.group(1)));
+        assertThat(Pattern.compile("<kafka\\.version>(.+)</")
+                        .matcher(Repository.read("pom.xml"))
+                        .results())
+                .singleElement()
+                .satisfies(version -> assertThat(page).contains("| Kafka's Java client | " + version.group(1) + " |"));
+    }
+
+    @Test
     void everyTestThatAPageNamesExists() throws IOException {
         Set<String> classes = Repository.files("/src/", ".java").stream()
                 .map(file -> file.getFileName().toString().replace(".java", ""))

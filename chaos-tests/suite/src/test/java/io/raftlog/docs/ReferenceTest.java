@@ -70,7 +70,7 @@ class ReferenceTest {
     }
 
     private static String rowOf(ConfigDef.ConfigKey key) {
-        String byDefault = key.hasDefault() ? String.valueOf(key.defaultValue) : "must be set";
+        String byDefault = key.hasDefault() ? ConfigDef.convertToString(key.defaultValue, key.type) : "must be set";
         return row(
                 "`" + key.name + "`",
                 key.type.name().toLowerCase(Locale.ROOT),

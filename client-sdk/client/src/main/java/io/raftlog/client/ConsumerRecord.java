@@ -44,7 +44,7 @@ public final class ConsumerRecord<K, V> {
         return record.offset();
     }
 
-    /** Milliseconds since 1970, as set by the producer. */
+    /** Milliseconds since 1970, as set by the producer; -1 if the record has no time. */
     public long timestamp() {
         return record.timestamp();
     }

@@ -1,5 +1,6 @@
 package io.raftlog.client;
 
+import io.raftlog.record.RecordBatch;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -31,7 +32,7 @@ public final class DeadLetter {
         String text = reason.toString();
         headers.add(Header.of(REASON, text.substring(0, Math.min(LONGEST_REASON, text.length()))));
         return ProducerRecord.of(deadLetterTopic, record.keyBytes(), record.valueBytes())
-                .withTimestamp(Math.max(0, record.timestamp()))
+                .withTimestamp(Math.max(RecordBatch.NO_TIMESTAMP, record.timestamp()))
                 .withHeaders(headers);
     }
 }

@@ -123,6 +123,8 @@ final class GroupCommits implements OffsetCommits {
     private final class Commit {
         private final Request request;
         private final long deadlineNanos = System.nanoTime() + patience.toNanos();
+        /** Whether an earlier attempt may have committed the offsets that are left. */
+        private volatile boolean inDoubt;
 
         Commit(Request request) {
             this.request = request;
@@ -136,7 +138,7 @@ final class GroupCommits implements OffsetCommits {
                         if (thrown == null) {
                             return settled(offsets, refused, attempt);
                         }
-                        Failure failure = CallFailedException.failureOf(thrown);
+                        Failure failure = combined(CallFailedException.failureOf(thrown));
                         if (failure.code() == ErrorCode.STALE_MEMBER_EPOCH
                                 && mayGoOn(attempt, ATTEMPTS)
                                 && offsets.keySet().stream().allMatch(stillHeld)) {
@@ -170,10 +172,10 @@ final class GroupCommits implements OffsetCommits {
             if (refused.isEmpty()) {
                 return CompletableFuture.completedFuture(null);
             }
-            Failure first = refused.values().stream()
+            Failure first = combined(refused.values().stream()
                     .filter(each -> !each.code().retriable())
                     .findFirst()
-                    .orElseGet(() -> refused.values().iterator().next());
+                    .orElseGet(() -> refused.values().iterator().next()));
             if (first.code() == ErrorCode.PARTITION_NOT_OWNED
                     && offsets.keySet().stream().anyMatch(stillHeld)) {
                 // The member must find out that it has lost the partition.
@@ -184,6 +186,11 @@ final class GroupCommits implements OffsetCommits {
                 return CompletableFuture.runAsync(() -> {}, LATER).thenCompose(waited -> attempt(left, attempt + 1));
             }
             return CompletableFuture.failedFuture(new CallFailedException(first));
+        }
+
+        private Failure combined(Failure last) {
+            inDoubt = inDoubt || !last.definite();
+            return inDoubt ? last.unknown() : last;
         }
 
         private boolean mayGoOn(int attempt, int most) {

@@ -1,5 +1,6 @@
 package io.raftlog.client;
 
+import io.raftlog.record.RecordBatch;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Immutable, if key and value are.
  *
  * @param partition the target partition; null to choose by key, or any partition if there is no key
- * @param timestamp milliseconds since 1970; null for the time of sending
+ * @param timestamp milliseconds since 1970, or -1 for a record without a time; null for the time of sending
  * @param key null for none
  * @param value null for a tombstone, which deletes the key in a compacted topic
  */
@@ -25,7 +26,8 @@ public record ProducerRecord<K, V>(
         if (partition != null && partition < 0) {
             throw new IllegalArgumentException("partition " + partition + " is negative");
         }
-        if (timestamp != null && timestamp < 0) {
+
+        if (timestamp != null && timestamp < RecordBatch.NO_TIMESTAMP) {
             throw new IllegalArgumentException("timestamp " + timestamp + " is before 1970");
         }
         headers = List.copyOf(headers);

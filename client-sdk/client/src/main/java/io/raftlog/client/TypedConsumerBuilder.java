@@ -262,8 +262,8 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
 
     /** An empty name would mean "none" to the group. All other rules are checked there. */
     private static String requireName(String what, String name) {
-        if (name.isBlank()) {
-            throw new IllegalArgumentException(what + " is blank");
+        if (name.isEmpty()) {
+            throw new IllegalArgumentException(what + " is empty");
         }
         return name;
     }

@@ -191,6 +191,30 @@ class MisledMemberTest {
     }
 
     @Test
+    void aCommitThatIsRefusedAfterALostResponseHasAnUnknownOutcome() {
+        send("orders", "v");
+        try (Consumer<String, String> consumer = member().build()) {
+            first(consumer);
+            AtomicInteger commits = new AtomicInteger();
+            misleadWith(CommitOffsetsResponse.class, answer -> {
+                CommitOffsetsResponse.Builder changed = answer.toBuilder();
+                int attempt = commits.incrementAndGet();
+                if (attempt == 1) {
+                    return changed.clearPartitions().build();
+                }
+                ErrorCode code = attempt == 2 ? ErrorCode.BUSY : ErrorCode.PARTITION_NOT_OWNED;
+                changed.getPartitionsBuilder(0).setError(Error.newBuilder().setCode(code.id()));
+                return changed.build();
+            });
+
+            OutcomeUnknownException unknown = catchThrowableOfType(OutcomeUnknownException.class, consumer::commitSync);
+
+            assertThat(unknown.code()).isEqualTo(ErrorCode.PARTITION_NOT_OWNED);
+            assertThat(coordinator.committed(id("orders"))).contains(1L);
+        }
+    }
+
+    @Test
     void aCommitThatIsPutOffAgainAndAgainEnds() {
         send("orders", "v");
         try (Consumer<String, String> consumer = member().build()) {

@@ -16,6 +16,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.ProduceResponse;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.Record;
+import io.raftlog.record.RecordBatch;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -179,7 +180,7 @@ class ProducerTest {
                 .linger(Duration.ZERO)
                 .build()) {
             String noise = new Random(1)
-                    .ints(12 << 20, 32, 127)
+                    .ints(RecordBatch.MAX_BYTES / 3 * 4, 32, 127)
                     .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
                     .toString();
             CompletableFuture<RecordMetadata> large =

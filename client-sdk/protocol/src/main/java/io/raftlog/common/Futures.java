@@ -1,9 +1,13 @@
 package io.raftlog.common;
 
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
 
-/** Additions to {@link java.util.concurrent.CompletableFuture}. */
+/** Additions to {@link CompletableFuture}. */
 public final class Futures {
     private Futures() {}
 
@@ -15,6 +19,22 @@ public final class Futures {
             cause = cause.getCause();
         }
         return cause;
+    }
+
+    /** The results for all items, in their order. Each batch begins when the one before is complete; a failure ends all. */
+    public static <T, R> CompletableFuture<List<R>> inBatches(
+            List<T> items, int batchSize, Function<T, CompletableFuture<R>> action) {
+        List<R> results = new ArrayList<>();
+        CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
+        for (int from = 0; from < items.size(); from += batchSize) {
+            List<T> batch = items.subList(from, Math.min(items.size(), from + batchSize));
+            done = done.thenCompose(before -> {
+                List<CompletableFuture<R>> started = batch.stream().map(action).toList();
+                return CompletableFuture.allOf(started.toArray(CompletableFuture[]::new))
+                        .thenRun(() -> started.forEach(one -> results.add(one.join())));
+            });
+        }
+        return done.thenApply(all -> List.copyOf(results));
     }
 
     /** The innermost cause. */

@@ -19,7 +19,12 @@ import java.util.stream.Collectors;
  */
 public enum ErrorCode {
     INVALID_REQUEST(1001, false, DID_NOT_HAPPEN, "The request breaks a rule of the protocol."),
-    INVALID_NAME(1002, false, DID_NOT_HAPPEN, "A name must match " + Names.RULE + " and be neither . nor .. ."),
+    INVALID_NAME(
+            1002,
+            false,
+            DID_NOT_HAPPEN,
+            "The name of a topic must match " + Names.RULE + " and be neither . nor .. . An id has at most "
+                    + Names.MAX_ID_BYTES + " bytes."),
     TOPIC_EXISTS(1003, false, DID_NOT_HAPPEN, "A topic of this name already exists."),
     UNKNOWN_TOPIC(1004, false, DID_NOT_HAPPEN, "There is no such topic. Topics are never created by accident."),
     UNKNOWN_PARTITION(1005, false, DID_NOT_HAPPEN, "The topic has no such partition."),
@@ -46,7 +51,7 @@ public enum ErrorCode {
     COORDINATOR_LOADING(2009, true, DID_NOT_HAPPEN, "The coordinator of consumer groups is reading its state."),
     WRONG_CLUSTER(2010, true, DID_NOT_HAPPEN, "The node belongs to another cluster."),
 
-    CORRUPT_BATCH(3001, false, DID_NOT_HAPPEN, "The batch's CRC, length, count or encoding is wrong."),
+    CORRUPT_BATCH(3001, false, DID_NOT_HAPPEN, "The batch is damaged: its CRC, length or magic is wrong."),
     UNSUPPORTED_BATCH(3002, false, DID_NOT_HAPPEN, "The batch has a magic, codec or attribute that is not accepted."),
     RECORD_TOO_LARGE(3003, false, DID_NOT_HAPPEN, "A batch is larger than the topic's max.message.bytes."),
     OUT_OF_ORDER_SEQUENCE(3004, true, DID_NOT_HAPPEN, "The producer's batch does not follow its last one."),
@@ -57,12 +62,18 @@ public enum ErrorCode {
             false,
             UNKNOWN,
             "The batch was appended before, but its offset is no longer known: do not send it again."),
-    INVALID_RECORD(3008, false, DID_NOT_HAPPEN, "A record has no key, and the topic is compacted by key."),
+    INVALID_RECORD(
+            3008,
+            false,
+            DID_NOT_HAPPEN,
+            "The batch or one of its records is malformed, or a record for a compacted topic has no key."),
     INVALID_TIMESTAMP(3009, false, DID_NOT_HAPPEN, "A record's timestamp is further from now than the topic allows."),
     INVALID_TRANSACTION_STATE(
             3010, false, DID_NOT_HAPPEN, "The producer's transaction has ended, or does not include the partition."),
     TRANSACTION_ENDING(
             3011, true, DID_NOT_HAPPEN, "The producer's last transaction has not ended in all its partitions."),
+    WRONG_TRANSACTIONAL_ID(
+            3012, false, DID_NOT_HAPPEN, "The transactional id of a write is unknown, or belongs to another producer."),
 
     INTERNAL(4001, false, UNKNOWN, "An unexpected error in the node, probably a defect of raftlog."),
     CONFIG_BROKEN(4002, false, DID_NOT_HAPPEN, "The node's configuration has an unknown key or a bad value."),

@@ -1,14 +1,26 @@
 package io.raftlog.protocol;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The rule for names of topics and consumer groups. It is the same as Kafka's. */
+/**
+ * The rules for names, which are Kafka's, and safe ways to show them. The name of a topic has few kinds of characters. The
+ * id of a group, a member, a client or a transactional producer is any text that Kafka's protocol can carry.
+ */
 public final class Names {
     public static final int MOST_CHARACTERS = 249;
     /** Every name matches this. "." and ".." match, but are not allowed. */
     public static final String RULE = "[a-zA-Z0-9._-]{1," + MOST_CHARACTERS + "}";
 
+    /** The longest string of Kafka's protocol, in bytes of UTF-8. */
+    public static final int MAX_ID_BYTES = Short.MAX_VALUE;
+
+    /** Characters that move the cursor, begin a line or a command of a terminal, or reverse the text around them. */
+    private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}\\u202a-\\u202e\\u2066-\\u2069]");
+
+    private static final Pattern SHELL_WORD = Pattern.compile("[\\w.:/@%+,-]+");
     private static final Pattern PATTERN = Pattern.compile(RULE);
     private static final int PRINTED_CHARACTERS = 80;
 
@@ -32,11 +44,51 @@ public final class Names {
                         "use letters, digits, dot, underscore and hyphen"));
     }
 
+    /**
+     * Refuses an id that no answer to a Kafka client could carry; empty for any other text.
+     *
+     * @param what the kind of id, as in "group id"
+     */
+    public static Optional<Refusal> checkId(String what, String id) {
+        return id.getBytes(StandardCharsets.UTF_8).length <= MAX_ID_BYTES
+                ? Optional.empty()
+                : Optional.of(new Refusal(
+                        ErrorCode.INVALID_NAME,
+                        what + " \"" + printable(id) + "\" has more than " + MAX_ID_BYTES + " bytes",
+                        "use a shorter one"));
+    }
+
     /** Any text, shortened and without control characters, for use in a message. */
     public static String printable(String name) {
         String shown = name.length() <= PRINTED_CHARACTERS
                 ? name
                 : name.substring(0, PRINTED_CHARACTERS) + "… (" + name.length() + " characters)";
-        return shown.replaceAll("\\p{Cntrl}", "?");
+        return escaped(shown);
+    }
+
+    /** Any text on one line, for a terminal. Control characters are written as in a shell's {@code $'..'}. */
+    public static String escaped(String text) {
+        return CONTROL.matcher(text)
+                .replaceAll(
+                        found -> Matcher.quoteReplacement(escaped(found.group().charAt(0))));
+    }
+
+    private static String escaped(char control) {
+        return switch (control) {
+            case '\n' -> "\\n";
+            case '\r' -> "\\r";
+            case '\t' -> "\\t";
+            default -> control < 0x80 ? "\\x%02x".formatted((int) control) : "\\u%04x".formatted((int) control);
+        };
+    }
+
+    /** Any text as one word of a shell, for a command that the user may copy and run. */
+    public static String shellWord(String text) {
+        if (SHELL_WORD.matcher(text).matches()) {
+            return text;
+        }
+        return CONTROL.matcher(text).find()
+                ? "$'" + escaped(text.replace("\\", "\\\\").replace("'", "\\'")) + "'"
+                : "'" + text.replace("'", "'\\''") + "'";
     }
 }

@@ -1,13 +1,24 @@
 package io.raftlog.protocol;
 
+import java.util.List;
+
 /**
  * Why a request was refused: an error code, a message that names the value and the rule, and what to do next.
  *
  * <p>Immutable.
  *
  * @param hint a command or step that helps; empty if there is none
+ * @param recordErrors if a batch is refused for some of its records, these; otherwise empty
  */
-public record Refusal(ErrorCode code, String message, String hint) {
+public record Refusal(ErrorCode code, String message, String hint, List<RecordError> recordErrors) {
+    public Refusal {
+        recordErrors = List.copyOf(recordErrors);
+    }
+
+    public Refusal(ErrorCode code, String message, String hint) {
+        this(code, message, hint, List.of());
+    }
+
     public static Refusal of(ErrorCode code, String message) {
         return new Refusal(code, message, "");
     }

@@ -23,8 +23,8 @@ final class BatchLayout {
     /** Base offset and length, which the length field does not include. */
     static final int BEFORE_LENGTH_COUNTS = 12;
 
-    /** One byte each for length, attributes, both deltas, key and value length, and header count. */
-    static final int SMALLEST_RECORD = 7;
+    /** Key length and value length of a record's header. */
+    static final int SMALLEST_HEADER = 2;
 
     static final byte MAGIC_V2 = 2;
 

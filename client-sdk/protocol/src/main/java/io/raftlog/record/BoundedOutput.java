@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * A growing byte array with a size limit: exceeding it throws {@link CorruptBatchException}. Codecs may write directly
+ * A growing byte array with a size limit: exceeding it throws {@link LimitExceededException}. Codecs may write directly
  * into {@link #array}, from {@link #size} on.
  *
  * <p>Confined to one thread.
@@ -15,9 +15,19 @@ import java.util.Arrays;
 final class BoundedOutput extends OutputStream {
     private static final int SMALLEST = 512;
 
+    /** The limit would be exceeded; the bytes may be valid otherwise. */
+    static final class LimitExceededException extends CorruptBatchException {
+        private static final long serialVersionUID = 1L;
+
+        LimitExceededException(String message) {
+            super(message);
+        }
+    }
+
     private final int maxBytes;
     private byte[] array;
     private int size;
+    private int discarded;
 
     /** @param expectedBytes the initial size; a guess that may be wrong, or even negative after an overflow */
     BoundedOutput(int expectedBytes, int maxBytes) {
@@ -35,7 +45,7 @@ final class BoundedOutput extends OutputStream {
 
     /** How many more bytes fit. */
     int room() {
-        return maxBytes - size;
+        return maxBytes - discarded - size;
     }
 
     /** Makes room for {@code bytes} more; a negative number counts as an overflow. */
@@ -54,26 +64,33 @@ final class BoundedOutput extends OutputStream {
         size += bytes;
     }
 
-    /** Appends the whole stream. */
-    void drain(InputStream in) throws IOException {
-        while (true) {
-            if (room() == 0) {
-                if (in.read() >= 0) {
-                    throw tooMany();
-                }
-                return;
-            }
-            reserve(1);
-            int read = in.read(array, size, array.length - size);
-            if (read < 0) {
-                return;
-            }
-            size += read;
-        }
+    /** Removes the first bytes, so that the array serves as a window. They still count towards the limit. */
+    void discard(int bytes) {
+        System.arraycopy(array, bytes, array, 0, size - bytes);
+        size -= bytes;
+        discarded += bytes;
     }
 
-    CorruptBatchException tooMany() {
-        return new CorruptBatchException("decompressed records would be more than the " + maxBytes + " bytes allowed");
+    void clear() {
+        size = 0;
+    }
+
+    /** Appends some bytes of the stream; returns false at its end. */
+    boolean readFrom(InputStream in) throws IOException {
+        if (room() == 0) {
+            if (in.read() >= 0) {
+                throw tooMany();
+            }
+            return false;
+        }
+        reserve(1);
+        int read = in.read(array, size, Math.min(room(), array.length - size));
+        size += Math.max(read, 0);
+        return read >= 0;
+    }
+
+    LimitExceededException tooMany() {
+        return new LimitExceededException("decompressed records would be more than the " + maxBytes + " bytes allowed");
     }
 
     @Override

@@ -1,5 +1,10 @@
 package io.raftlog.record;
 
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -13,6 +18,29 @@ abstract class Compression {
     /** The codecs that are known to work in this process. */
     private static final Set<CompressionCodec> USABLE =
             Collections.synchronizedSet(EnumSet.noneOf(CompressionCodec.class));
+
+    /** How much more room than it fills an {@link #encoder} may reserve in its target. */
+    static final int MAX_RESERVE_BYTES = 128 << 10;
+
+    /** Decompresses piece by piece. Confined to one thread. */
+    interface Decoder extends AutoCloseable {
+        /**
+         * Appends the next piece, which may be empty, to {@code target}.
+         *
+         * @return false at the end
+         * @throws CorruptBatchException if the bytes are invalid, or the result exceeds the target's bound
+         */
+        boolean next(BoundedOutput target);
+
+        @Override
+        default void close() {}
+    }
+
+    private final CompressionCodec codec;
+
+    Compression(CompressionCodec codec) {
+        this.codec = codec;
+    }
 
     /** @throws CodecUnavailableException if the codec's native library cannot be loaded */
     static Compression of(CompressionCodec codec) {
@@ -38,30 +66,87 @@ abstract class Compression {
         };
     }
 
-    /** Appends {@code source[begin, end)}, compressed, to {@code target}. */
-    abstract void compress(byte[] source, int begin, int end, BoundedOutput target);
-
     /**
-     * Appends {@code source[begin, end)}, decompressed, to {@code target}.
+     * A stream that appends to {@code target} what is written to it, compressed. It is complete once it is closed.
      *
-     * @throws CorruptBatchException if the bytes are invalid, or the result exceeds the target's bound
+     * @param expectedBytes about how much will be written
      */
-    abstract void decompress(byte[] source, int begin, int end, BoundedOutput target);
+    abstract OutputStream encoder(int level, int expectedBytes, BoundedOutput target) throws IOException;
+
+    /** @throws CorruptBatchException if {@code source[begin, end)} does not begin as this codec's output does */
+    abstract Decoder decoder(byte[] source, int begin, int end);
+
+    /** Appends {@code source[begin, end)}, compressed at the default level, to {@code target}. */
+    void compress(byte[] source, int begin, int end, BoundedOutput target) {
+        compress(CodecAndLevel.of(codec).level(), source, begin, end, target);
+    }
+
+    /** Like {@link #compress}, but as small as the codec can, however long that takes. */
+    void compressBest(byte[] source, int begin, int end, BoundedOutput target) {
+        compress(source, begin, end, target);
+    }
+
+    final void compress(int level, byte[] source, int begin, int end, BoundedOutput target) {
+        try (OutputStream encoder = encoder(level, end - begin, target)) {
+            encoder.write(source, begin, end - begin);
+        } catch (IOException e) {
+            throw new UncheckedIOException("compressing in memory", e);
+        }
+    }
+
+    /** For the bytes from 0 to the buffer's limit. */
+    final Decoder decoder(ByteBuffer compressed) {
+        if (compressed.hasArray()) {
+            int begin = compressed.arrayOffset();
+            return decoder(compressed.array(), begin, begin + compressed.limit());
+        }
+        byte[] copy = new byte[compressed.limit()];
+        compressed.get(0, copy);
+        return decoder(copy, 0, copy.length);
+    }
 
     /** Decompresses the bytes from 0 to the buffer's limit, to at most {@code maxBytes}. */
     final ByteBuffer decompress(ByteBuffer compressed, int maxBytes) {
         BoundedOutput target = new BoundedOutput(4 * compressed.limit(), maxBytes);
-        if (compressed.limit() == 0) {
-            return target.toBuffer();
-        }
-        if (compressed.hasArray()) {
-            int begin = compressed.arrayOffset();
-            decompress(compressed.array(), begin, begin + compressed.limit(), target);
-        } else {
-            byte[] copy = new byte[compressed.limit()];
-            compressed.get(0, copy);
-            decompress(copy, 0, copy.length, target);
+        if (compressed.limit() > 0) {
+            try (Decoder decoder = decoder(compressed)) {
+                boolean more = true;
+                while (more) {
+                    more = decoder.next(target);
+                }
+            }
         }
         return target.toBuffer();
+    }
+
+    /** For a codec whose library decompresses as a stream. */
+    final Decoder decoderOf(InputStream in) {
+        return new Decoder() {
+            @Override
+            public boolean next(BoundedOutput target) {
+                try {
+                    return target.readFrom(in);
+                } catch (IOException e) {
+                    throw unreadable(e);
+                }
+            }
+
+            @Override
+            public void close() {
+                try {
+                    in.close();
+                } catch (IOException e) {
+                    throw new UncheckedIOException("closing a stream in memory", e);
+                }
+            }
+        };
+    }
+
+    final CorruptBatchException unreadable(IOException e) {
+        return new CorruptBatchException(
+                e instanceof EOFException
+                        ? "the records are a " + codec + " stream that is cut"
+                        : "the records are no " + codec + " stream: " + e.getMessage(),
+                e);
     }
 }

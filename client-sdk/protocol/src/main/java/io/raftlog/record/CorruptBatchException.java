@@ -6,7 +6,7 @@ package io.raftlog.record;
  *
  * <p>Unchecked, because iterators throw it, too. Immutable.
  */
-public final class CorruptBatchException extends RuntimeException {
+public class CorruptBatchException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     public CorruptBatchException(String message) {

@@ -1,11 +1,14 @@
 package io.raftlog.record;
 
+import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import net.jpountz.lz4.LZ4Compressor;
 import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4SafeDecompressor;
+import net.jpountz.xxhash.StreamingXXHash32;
 import net.jpountz.xxhash.XXHash32;
 import net.jpountz.xxhash.XXHashFactory;
 
@@ -26,37 +29,54 @@ final class Lz4Compression extends Compression {
     private static final int BLOCK_BYTES = 64 << 10;
     private static final int STORED_AS_IS = 0x8000_0000;
     private static final int END_MARK = 0;
+    /** One byte of a block stands for 255 at most. */
+    private static final int MAX_RATIO = 256;
 
     private final XXHash32 hash = XXHashFactory.fastestInstance().hash32();
 
+    Lz4Compression() {
+        super(CompressionCodec.LZ4);
+    }
+
     @Override
-    void compress(byte[] source, int begin, int end, BoundedOutput target) {
-        LZ4Compressor compressor = LZ4Factory.fastestInstance().fastCompressor();
+    OutputStream encoder(int level, int expectedBytes, BoundedOutput target) {
+        // As in Kafka, the default level stands for the fast compressor.
+        LZ4Compressor compressor =
+                level == CodecAndLevel.of(CompressionCodec.LZ4).level()
+                        ? LZ4Factory.fastestInstance().fastCompressor()
+                        : LZ4Factory.fastestInstance().highCompressor(level);
         target.writeLittleEndian(MAGIC);
         int descriptor = target.size();
         target.write(VERSION_1 | INDEPENDENT_BLOCKS);
         target.write(BLOCKS_OF_64_KIB);
         target.write(headerChecksum(target.array(), descriptor, target.size()));
-        for (int at = begin; at < end; at += BLOCK_BYTES) {
-            int length = Math.min(BLOCK_BYTES, end - at);
-            target.reserve(4 + compressor.maxCompressedLength(length));
-            int lengthAt = target.size();
-            target.writeLittleEndian(0);
-            int compressed = compressor.compress(source, at, length, target.array(), target.size());
-            int field = compressed;
-            if (compressed >= length) {
-                System.arraycopy(source, at, target.array(), target.size(), length);
-                compressed = length;
-                field = length | STORED_AS_IS;
+        return new BlockEncoder(BLOCK_BYTES) {
+            @Override
+            void writeBlock(byte[] source, int begin, int length) {
+                target.reserve(4 + compressor.maxCompressedLength(length));
+                int lengthAt = target.size();
+                target.writeLittleEndian(0);
+                int compressed = compressor.compress(source, begin, length, target.array(), target.size());
+                int field = compressed;
+                if (compressed >= length) {
+                    System.arraycopy(source, begin, target.array(), target.size(), length);
+                    compressed = length;
+                    field = length | STORED_AS_IS;
+                }
+                littleEndian(target.array()).putInt(lengthAt, field);
+                target.advance(compressed);
             }
-            littleEndian(target.array()).putInt(lengthAt, field);
-            target.advance(compressed);
-        }
-        target.writeLittleEndian(END_MARK);
+
+            @Override
+            public void close() throws IOException {
+                super.close();
+                target.writeLittleEndian(END_MARK);
+            }
+        };
     }
 
     @Override
-    void decompress(byte[] source, int begin, int end, BoundedOutput target) {
+    Decoder decoder(byte[] source, int begin, int end) {
         Source in = new Source(source, begin, end);
         if (in.int32() != MAGIC) {
             throw new CorruptBatchException("the records are no LZ4 frame: its magic is missing");
@@ -78,13 +98,27 @@ final class Lz4Compression extends Compression {
             throw new CorruptBatchException("the LZ4 frame header's checksum is wrong");
         }
         LZ4SafeDecompressor decompressor = LZ4Factory.fastestInstance().safeDecompressor();
-        int first = target.size();
-        for (int field = in.int32(); field != END_MARK; field = in.int32()) {
+        StreamingXXHash32 content = (flags & CONTENT_CHECKSUM) == 0
+                ? null
+                : XXHashFactory.safeInstance().newStreamingHash32(0);
+        return target -> {
+            int field = in.int32();
+            if (field == END_MARK) {
+                if (content != null && in.int32() != content.getValue()) {
+                    throw new CorruptBatchException("the LZ4 frame's checksum is wrong");
+                }
+                if (in.position != end) {
+                    throw new CorruptBatchException((end - in.position) + " bytes follow the LZ4 frame");
+                }
+                return false;
+            }
             int length = field & ~STORED_AS_IS;
-            if (length > maxBlock) {
-                throw new CorruptBatchException("an LZ4 block of " + length + " bytes, at most " + maxBlock);
+            if (length == 0 || length > maxBlock) {
+                throw new CorruptBatchException(
+                        "an LZ4 block of " + length + " bytes, at least 1 and at most " + maxBlock);
             }
             int at = in.take(length);
+            int first = target.size();
             if ((field & STORED_AS_IS) != 0) {
                 target.write(source, at, length);
             } else {
@@ -93,24 +127,25 @@ final class Lz4Compression extends Compression {
             if ((flags & BLOCK_CHECKSUMS) != 0 && in.int32() != hash.hash(source, at, length, 0)) {
                 throw new CorruptBatchException("an LZ4 block's checksum is wrong");
             }
-        }
-        if ((flags & CONTENT_CHECKSUM) != 0
-                && in.int32() != hash.hash(target.array(), first, target.size() - first, 0)) {
-            throw new CorruptBatchException("the LZ4 frame's checksum is wrong");
-        }
-        if (in.position != end) {
-            throw new CorruptBatchException((end - in.position) + " bytes follow the LZ4 frame");
-        }
+            if (content != null) {
+                content.update(target.array(), first, target.size() - first);
+            }
+            return true;
+        };
     }
 
     private static void decompressBlock(
             LZ4SafeDecompressor decompressor, byte[] source, int at, int length, int maxBlock, BoundedOutput target) {
-        int room = Math.min(maxBlock, target.room());
+        int largest = Math.min(maxBlock, MAX_RATIO * length);
+        int room = Math.min(largest, target.room());
         target.reserve(room);
         try {
             target.advance(decompressor.decompress(source, at, length, target.array(), target.size(), room));
         } catch (LZ4Exception e) {
-            throw new CorruptBatchException("an LZ4 block is malformed or gives more than " + room + " bytes", e);
+            // The library does not tell a malformed block from one that lacks room.
+            throw room < largest
+                    ? target.tooMany()
+                    : new CorruptBatchException("an LZ4 block is malformed or gives more than " + room + " bytes", e);
         }
     }
 

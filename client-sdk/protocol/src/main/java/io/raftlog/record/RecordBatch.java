@@ -18,7 +18,7 @@ public final class RecordBatch {
      * The largest batch that can be sent, in any topic. Raft entries, messages and memory are sized for it, so a topic
      * can only set a lower limit.
      */
-    public static final int MAX_BYTES = 8 << 20;
+    public static final int MAX_BYTES = 16 << 20;
 
     /** The largest batch of a topic that does not say otherwise; Kafka's default. */
     public static final int DEFAULT_MAX_BYTES = (1 << 20) + BatchLayout.BEFORE_LENGTH_COUNTS;
@@ -254,9 +254,19 @@ public final class RecordBatch {
         };
     }
 
+    /** As {@link #buffer}, but with access to the array, if there is one. */
+    ByteBuffer bytes() {
+        return bytes.duplicate();
+    }
+
+    /** The bytes after the header, compressed or not, from 0 to their limit. */
+    ByteBuffer storedRecords() {
+        return bytes.slice(HEADER_BYTES, sizeInBytes() - HEADER_BYTES);
+    }
+
     /** The bytes of the records, from 0 to their limit. */
     ByteBuffer uncompressedRecords(int maxDecompressedBytes) {
-        ByteBuffer records = bytes.slice(HEADER_BYTES, sizeInBytes() - HEADER_BYTES);
+        ByteBuffer records = storedRecords();
         CompressionCodec codec = compression();
         return codec == CompressionCodec.NONE
                 ? records

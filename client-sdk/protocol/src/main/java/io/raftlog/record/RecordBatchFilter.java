@@ -1,7 +1,11 @@
 package io.raftlog.record;
 
+import static io.raftlog.record.CompressionCodec.GZIP;
+import static io.raftlog.record.CompressionCodec.ZSTD;
+
 import java.nio.ByteBuffer;
 import java.util.BitSet;
+import java.util.EnumSet;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -10,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * the batch keeps its offset range, producer identity and codec. If tombstones remain, the batch gets a delete horizon
  * unless it has one: the time until which they are kept at least. As in Kafka, it is stored in place of the base
  * timestamp, and a control record counts as a tombstone.
+ *
+ * <p>A batch that its producer compressed well may outgrow {@link RecordBatch#MAX_BYTES} at the codec's default level. It
+ * is then compressed as well as possible, with another codec if necessary.
  */
 public final class RecordBatchFilter {
     /** Decides which records to keep. */
@@ -43,6 +50,7 @@ public final class RecordBatchFilter {
     private final ByteBuffer records;
     private final BitSet kept = new BitSet();
     private boolean tombstonesKept;
+    private int encodedBytes;
     private long maxTimestamp = RecordBatch.NO_TIMESTAMP;
 
     private RecordBatchFilter(RecordBatch batch, ByteBuffer records) {
@@ -55,6 +63,8 @@ public final class RecordBatchFilter {
      *
      * @param newHorizonMs the delete horizon to set if one is needed
      * @throws CorruptBatchException if the records cannot be decoded
+     * @throws IllegalStateException if the remaining records fit into no batch. The caller must not keep the original and go
+     *     on: its obsolete records would come back once their tombstones are removed
      */
     public static Filtered filter(RecordBatch batch, Rule rule, long newHorizonMs, int maxDecompressedBytes) {
         if (batch.count() == 0) {
@@ -92,6 +102,18 @@ public final class RecordBatchFilter {
             return new Filtered(count, false, Optional.empty(), tombstonesKept, horizon);
         }
         RecordBatch rewritten = RecordBatch.of(encode(count, getsHorizon, newHorizonMs));
+        if (getsHorizon
+                && (rewritten.sizeInBytes() > RecordBatch.MAX_BYTES
+                        || encodedBytes > RecordBatch.MAX_UNCOMPRESSED_BYTES)) {
+            // A horizon lengthens the timestamp deltas. No backup or reader takes such a batch, so its tombstones stay.
+            tombstonesKept = false;
+            return result(newHorizonMs);
+        }
+        if (rewritten.sizeInBytes() > RecordBatch.MAX_BYTES) {
+            throw new IllegalStateException(batch + " cannot be compacted: its remaining records take "
+                    + rewritten.sizeInBytes() + " bytes, and a batch has at most " + RecordBatch.MAX_BYTES
+                    + "; trim the partition before offset " + batch.nextOffset());
+        }
         return new Filtered(count, true, Optional.of(rewritten), tombstonesKept, horizon);
     }
 
@@ -99,12 +121,19 @@ public final class RecordBatchFilter {
         long baseTimestamp = getsHorizon ? newHorizonMs : batch.baseTimestamp();
         byte[] bytes = new byte[BatchLayout.RECORDS + mostBytes(count)];
         int size = copyKept(bytes, baseTimestamp);
+        encodedBytes = size - BatchLayout.RECORDS;
         CompressionCodec codec = batch.compression();
         if (codec != CompressionCodec.NONE) {
-            BoundedOutput out = new BoundedOutput(size / 2, Integer.MAX_VALUE);
-            out.reserve(BatchLayout.RECORDS);
-            out.advance(BatchLayout.RECORDS);
+            BoundedOutput out = afterHeader(size);
             Compression.of(codec).compress(bytes, BatchLayout.RECORDS, size, out);
+            // Every reader has gzip, but not zstd.
+            for (CompressionCodec stronger : EnumSet.of(codec == ZSTD ? ZSTD : GZIP, ZSTD)) {
+                if (Math.min(out.size(), size) > RecordBatch.MAX_BYTES) {
+                    codec = stronger;
+                    out = afterHeader(size);
+                    Compression.of(codec).compressBest(bytes, BatchLayout.RECORDS, size, out);
+                }
+            }
             if (out.size() < size) {
                 bytes = out.array();
                 size = out.size();
@@ -117,6 +146,13 @@ public final class RecordBatchFilter {
             attributes |= BatchLayout.DELETE_HORIZON_BIT;
         }
         return stamp(ByteBuffer.wrap(bytes, 0, size).slice(), count, (short) attributes, baseTimestamp);
+    }
+
+    private static BoundedOutput afterHeader(int uncompressedBytes) {
+        BoundedOutput out = new BoundedOutput(uncompressedBytes / 2, Integer.MAX_VALUE);
+        out.reserve(BatchLayout.RECORDS);
+        out.advance(BatchLayout.RECORDS);
+        return out;
     }
 
     /** A new base timestamp can make each record's timestamp delta, and so its length, take more bytes. */

@@ -1,260 +1,392 @@
 package io.raftlog.record;
 
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.RecordError;
 import io.raftlog.protocol.Refusal;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Checks batches from producers before a leader appends them. */
+/**
+ * Checks every record of a batch before a leader appends it, and repairs what Kafka repairs: the largest timestamp in the
+ * header, offset deltas, and the codec. Which check comes first, and its error, are Kafka's too (decision 054).
+ *
+ * <p>Accepts any bytes, never changes them, and never throws. Thread-safe.
+ */
 public final class RecordBatchValidator {
+    /** The most records that a refusal names. librdkafka puts as many into a batch by default. */
+    public static final int MAX_RECORD_ERRORS = 10_000;
 
-    /** How thoroughly to check a batch. */
-    public enum Depth {
-        /**
-         * The header and the CRC, without decoding records. Detects damage in transit and inconsistent headers, but not
-         * a producer that encodes records wrongly.
-         */
-        HEADER,
-        /**
-         * Also checks the records of uncompressed batches: their number, offset deltas from 0 without gaps, lengths,
-         * and the highest timestamp. Compressed records are not checked.
-         */
-        PLAIN_RECORDS,
-        /** Also checks the records of compressed batches, which are decompressed up to the given bound. */
-        ALL_RECORDS
+    /** The smallest length field of a message of any magic. */
+    private static final int MIN_LENGTH = 14;
+
+    /** The outcome of a check. */
+    public sealed interface Result {
+        /** Empty if the batch is valid. */
+        default Optional<Refusal> refusal() {
+            return this instanceof Invalid invalid ? Optional.of(invalid.reason()) : Optional.empty();
+        }
     }
 
-    /** Checks to the depth of {@link Depth#HEADER}, which is cheap enough for every batch. */
-    public static Optional<Refusal> check(ByteBuffer oneBatch, int maxBatchBytes) {
-        return check(oneBatch, maxBatchBytes, Depth.HEADER, RecordBatch.MAX_UNCOMPRESSED_BYTES);
+    /** @param batch what to append: the bytes that were checked, or a repaired copy */
+    public record Valid(ByteBuffer batch) implements Result {}
+
+    public record Invalid(Refusal reason) implements Result {}
+
+    private final RecordBatch batch;
+    private final BatchRules rules;
+    private final List<RecordError> errors = new ArrayList<>();
+    private @Nullable Refusal invalidTimestamp;
+    private long maxTimestamp = RecordBatch.NO_TIMESTAMP;
+    private int uncompressedBytes;
+    /** The first record whose offset is not above that of the one before, or is outside the batch. */
+    private @Nullable RecordError misnumbered;
+
+    private RecordBatchValidator(RecordBatch batch, BatchRules rules) {
+        this.batch = batch;
+        this.rules = rules;
     }
 
-    /**
-     * Returns why the bytes between position and limit may not be appended as one batch; empty if they may. Accepts any
-     * bytes and never throws. Base offset and leader epoch are ignored, because the leader sets them.
-     */
-    public static Optional<Refusal> check(
-            ByteBuffer oneBatch, int maxBatchBytes, Depth depth, int maxDecompressedBytes) {
-        return check(oneBatch, maxBatchBytes, depth, maxDecompressedBytes, false);
-    }
-
-    /**
-     * As {@link #check(ByteBuffer, int, Depth, int)}, for any batch.
-     *
-     * @param transactional whether it has to be part of a transaction; otherwise it must not be
-     */
-    public static Optional<Refusal> check(
-            ByteBuffer oneBatch, int maxBatchBytes, Depth depth, int maxDecompressedBytes, boolean transactional) {
-        ByteBuffer batch = oneBatch.slice();
-        Refusal refusal = framing(batch, maxBatchBytes);
-        if (refusal == null) {
-            refusal = attributes(batch, transactional);
+    /** Checks the bytes between position and limit as one batch of a producer. The leader epoch is ignored. */
+    public static Result validate(ByteBuffer oneBatch, BatchRules rules) {
+        ByteBuffer bytes = oneBatch.slice();
+        Refusal refusal = framing(bytes);
+        if (refusal == null && bytes.getLong(BatchLayout.BASE_OFFSET) != 0) {
+            refusal = invalid("base offset " + bytes.getLong(BatchLayout.BASE_OFFSET) + ": a producer sends 0");
         }
         if (refusal == null) {
-            refusal = counts(batch);
+            refusal = intact(bytes, rules.maxBytes());
         }
-        if (refusal == null) {
-            refusal = timestamps(batch);
-        }
-        if (refusal == null) {
-            refusal = producer(batch);
-        }
-        if (refusal == null && depth != Depth.HEADER) {
-            refusal = records(RecordBatch.of(batch), depth, maxDecompressedBytes);
-        }
-        return Optional.ofNullable(refusal);
+        return refusal != null
+                ? new Invalid(refusal)
+                : new RecordBatchValidator(RecordBatch.of(bytes), rules).run(false);
     }
 
     /**
-     * Returns why a batch may not be appended as a copy from another log; empty if it may. A broker may have set its
-     * timestamps, and removed some or all of its records. They are decoded unless they are compressed.
+     * Checks a copy of a batch from another log. A broker may have set its timestamps, and removed some or all of its
+     * records.
      */
-    public static Optional<Refusal> checkCopy(ByteBuffer oneBatch) {
-        ByteBuffer batch = oneBatch.slice();
-        Refusal refusal = framing(batch, RecordBatch.MAX_BYTES);
+    public static Result validateCopy(ByteBuffer oneBatch) {
+        ByteBuffer bytes = oneBatch.slice();
+        Refusal refusal = framing(bytes);
         if (refusal == null) {
-            refusal = producer(batch);
+            refusal = intact(bytes, RecordBatch.MAX_BYTES);
         }
-        return Optional.ofNullable(refusal == null ? copied(batch) : refusal);
+        return refusal != null
+                ? new Invalid(refusal)
+                : new RecordBatchValidator(RecordBatch.of(bytes), BatchRules.upTo(RecordBatch.MAX_BYTES)).run(true);
     }
 
-    private static @Nullable Refusal copied(ByteBuffer bytes) {
-        int attributes = bytes.getShort(BatchLayout.ATTRIBUTES);
-        if ((attributes & (BatchLayout.TRANSACTIONAL_BIT | BatchLayout.CONTROL_BIT | BatchLayout.UNDEFINED_BITS))
-                != 0) {
-            return unsupported(
-                    String.format("attributes 0x%04x: a copy is part of no transaction", attributes & 0xFFFF));
+    /** Whether the bytes claim to be compressed. Checking them may then take far longer than their size suggests. */
+    public static boolean isCompressed(ByteBuffer oneBatch) {
+        return oneBatch.remaining() >= RecordBatch.HEADER_BYTES
+                && (oneBatch.getShort(oneBatch.position() + BatchLayout.ATTRIBUTES) & BatchLayout.CODEC_BITS) != 0;
+    }
+
+    /** Checks that the bytes are exactly one batch of magic 2. */
+    private static @Nullable Refusal framing(ByteBuffer bytes) {
+        Refusal garbage = garbage(bytes);
+        if (garbage != null) {
+            return garbage;
         }
-        try {
-            RecordBatch batch = RecordBatch.of(bytes);
-            if (batch.offsets() < 1 || batch.count() > batch.offsets()) {
-                return corrupt(batch.count() + " records do not fit into " + batch.offsets() + " offsets");
-            }
-            if (batch.compression() == CompressionCodec.NONE) {
-                RecordCursor cursor = new RecordCursor(batch, batch.uncompressedRecords(bytes.limit()));
-                while (cursor.hasNext()) {
-                    cursor.advance();
-                }
-            }
+        int size = bytes.limit();
+        if (size <= BatchLayout.MAGIC) {
+            return invalid(size + " bytes: a batch header alone has " + RecordBatch.HEADER_BYTES);
+        }
+        if (bytes.get(BatchLayout.MAGIC) != BatchLayout.MAGIC_V2) {
+            return unsupported("magic " + bytes.get(BatchLayout.MAGIC) + ": only record batches of magic 2 are taken");
+        }
+        int length = bytes.getInt(BatchLayout.LENGTH);
+        int following = size - BatchLayout.BEFORE_LENGTH_COUNTS;
+        if (length == following) {
             return null;
-        } catch (CorruptBatchException e) {
-            return corrupt(String.valueOf(e.getMessage()));
         }
+        Refusal behind = length < following
+                ? garbage(bytes.slice(BatchLayout.BEFORE_LENGTH_COUNTS + length, following - length))
+                : null;
+        return Refusal.of(
+                behind == null ? ErrorCode.INVALID_RECORD : behind.code(),
+                "length field " + length + ", but " + following
+                        + " bytes follow it: a request carries exactly one whole batch");
     }
 
-    /**
-     * Returns why a batch that passed {@link #check} may not be appended to a compacted topic; empty if it may. There,
-     * every record needs a key.
-     */
-    public static Optional<Refusal> checkKeys(ByteBuffer oneBatch, int maxDecompressedBytes) {
-        RecordBatch batch = RecordBatch.of(oneBatch);
-        RecordCursor cursor = new RecordCursor(batch, batch.uncompressedRecords(maxDecompressedBytes));
-        for (int i = 0; cursor.hasNext(); i++) {
-            cursor.advance();
-            if (cursor.keyLength() < 0) {
-                return Optional.of(new Refusal(
-                        ErrorCode.INVALID_RECORD,
-                        "record " + i + " of " + batch.count() + " has no key, but the topic is compacted",
-                        "give every record a key, or set cleanup.policy=delete"));
-            }
+    /** Recognizes bytes that cannot be the beginning of a batch of any magic. */
+    private static @Nullable Refusal garbage(ByteBuffer bytes) {
+        if (bytes.limit() >= BatchLayout.BEFORE_LENGTH_COUNTS && bytes.getInt(BatchLayout.LENGTH) < MIN_LENGTH) {
+            return corrupt("length field " + bytes.getInt(BatchLayout.LENGTH) + ": no batch is so short");
         }
-        return Optional.empty();
+        int magic = bytes.limit() > BatchLayout.MAGIC ? bytes.get(BatchLayout.MAGIC) : 0;
+        return magic < 0 || magic > BatchLayout.MAGIC_V2 ? corrupt("magic " + magic + " is not defined") : null;
     }
 
-    private static @Nullable Refusal framing(ByteBuffer batch, int maxBatchBytes) {
-        int size = batch.limit();
-        if (size > BatchLayout.MAGIC && batch.get(BatchLayout.MAGIC) != BatchLayout.MAGIC_V2) {
-            return unsupported("magic " + batch.get(BatchLayout.MAGIC) + ": only record batches of magic 2 are taken");
+    private static @Nullable Refusal intact(ByteBuffer bytes, int maxBytes) {
+        int size = bytes.limit();
+        if (size > maxBytes) {
+            return tooLarge("a batch of " + size + " bytes", maxBytes);
         }
         if (size < RecordBatch.HEADER_BYTES) {
             return corrupt(size + " bytes: a batch header alone has " + RecordBatch.HEADER_BYTES);
         }
-        int length = batch.getInt(BatchLayout.LENGTH);
-        if (length != size - BatchLayout.BEFORE_LENGTH_COUNTS) {
-            return corrupt("length field " + length + ", but " + (size - BatchLayout.BEFORE_LENGTH_COUNTS)
-                    + " bytes follow it: a request carries exactly one whole batch");
-        }
-        if (size > maxBatchBytes) {
-            return new Refusal(
-                    ErrorCode.RECORD_TOO_LARGE,
-                    "a batch of " + size + " bytes: the topic takes at most " + maxBatchBytes,
-                    maxBatchBytes < RecordBatch.MAX_BYTES
-                            ? "raise max.message.bytes of the topic, which may be " + RecordBatch.MAX_BYTES
-                                    + " at most, or send smaller records"
-                            : "send smaller records or smaller batches: no topic takes larger ones");
-        }
-        int crc = batch.getInt(BatchLayout.CRC);
-        int computed = BatchLayout.crcOf(batch, size);
+        int crc = bytes.getInt(BatchLayout.CRC);
+        int computed = BatchLayout.crcOf(bytes, size);
         if (crc != computed) {
             return corrupt(String.format("CRC-32C %08x, but the bytes have %08x", crc, computed));
         }
-        return null;
+        int codec = bytes.getShort(BatchLayout.ATTRIBUTES) & BatchLayout.CODEC_BITS;
+        return CompressionCodec.isKnown(codec)
+                ? null
+                : unsupported("codec " + codec + ": 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd are known");
     }
 
-    private static @Nullable Refusal attributes(ByteBuffer batch, boolean transactional) {
-        int attributes = batch.getShort(BatchLayout.ATTRIBUTES);
-        int codec = attributes & BatchLayout.CODEC_BITS;
-        if (!CompressionCodec.isKnown(codec)) {
-            return unsupported("codec " + codec + ": 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd are known");
-        }
-        if ((attributes & BatchLayout.UNDEFINED_BITS) != 0) {
-            return unsupported(String.format("attributes 0x%04x: bits 7 and up mean nothing", attributes & 0xFFFF));
-        }
-        if ((attributes & BatchLayout.LOG_APPEND_TIME_BIT) != 0) {
-            return unsupported(
-                    "timestamps by the broker: only a broker gives them (message.timestamp.type=LogAppendTime)");
-        }
-        if ((attributes & (BatchLayout.CONTROL_BIT | BatchLayout.DELETE_HORIZON_BIT)) != 0) {
-            return new Refusal(
-                    ErrorCode.INVALID_REQUEST,
-                    String.format("attributes 0x%04x: control and delete-horizon bits are not a client's", attributes),
-                    "");
-        }
-        if (!transactional && (attributes & BatchLayout.TRANSACTIONAL_BIT) != 0) {
-            return new Refusal(
-                    ErrorCode.UNSUPPORTED_BATCH,
-                    "a transactional batch: transactions are not offered",
-                    "produce without a transactional id");
-        }
-        return null;
-    }
-
-    private static @Nullable Refusal counts(ByteBuffer batch) {
-        int count = batch.getInt(BatchLayout.COUNT);
-        int lastOffsetDelta = batch.getInt(BatchLayout.LAST_OFFSET_DELTA);
-        if (count < 1) {
-            return corrupt("count " + count + ": a batch has at least one record");
-        }
-        if (count - 1 != lastOffsetDelta) {
-            return corrupt("count " + count + ", last offset delta " + lastOffsetDelta + ": it must be one less");
-        }
-        // A batch takes as many offsets as its header says: a few bytes must not use up millions.
-        boolean compressed = (batch.getShort(BatchLayout.ATTRIBUTES) & BatchLayout.CODEC_BITS) != 0;
-        int recordBytes = compressed ? RecordBatch.MAX_UNCOMPRESSED_BYTES : batch.limit() - RecordBatch.HEADER_BYTES;
-        if (count > recordBytes / BatchLayout.SMALLEST_RECORD) {
-            return corrupt("count " + count + ": a record has at least " + BatchLayout.SMALLEST_RECORD
-                    + " bytes, and there are at most " + recordBytes);
-        }
-        return null;
-    }
-
-    private static @Nullable Refusal timestamps(ByteBuffer batch) {
-        long base = batch.getLong(BatchLayout.BASE_TIMESTAMP);
-        long max = batch.getLong(BatchLayout.MAX_TIMESTAMP);
-        if (base < RecordBatch.NO_TIMESTAMP || max < base) {
-            return corrupt("base timestamp " + base + ", highest timestamp " + max
-                    + ": the first is at least -1, the second not before it");
-        }
-        return null;
-    }
-
-    private static @Nullable Refusal producer(ByteBuffer batch) {
-        long id = batch.getLong(BatchLayout.PRODUCER_ID);
-        short epoch = batch.getShort(BatchLayout.PRODUCER_EPOCH);
-        int sequence = batch.getInt(BatchLayout.BASE_SEQUENCE);
-        // Without an id the two others mean nothing, and kafkajs sends zeros.
-        if (id == RecordBatch.NO_PRODUCER_ID || (id >= 0 && epoch >= 0 && sequence >= 0)) {
-            return null;
-        }
-        return Refusal.of(
-                ErrorCode.INVALID_REQUEST,
-                "producer id " + id + ", epoch " + epoch + ", sequence " + sequence
-                        + ": with an id, the others must be set, too; without one it is -1");
-    }
-
-    private static @Nullable Refusal records(RecordBatch batch, Depth depth, int maxDecompressedBytes) {
-        if (batch.compression() != CompressionCodec.NONE && depth != Depth.ALL_RECORDS) {
-            return null;
-        }
+    private Result run(boolean copy) {
         try {
-            RecordCursor cursor = new RecordCursor(batch, batch.uncompressedRecords(maxDecompressedBytes));
-            long maxTimestamp = Long.MIN_VALUE;
-            while (cursor.hasNext()) {
-                // The deltas increase and end at count - 1, so {@code count} of them can only be 0, 1, 2, …
-                cursor.advance();
-                maxTimestamp = Math.max(maxTimestamp, batch.baseTimestamp() + cursor.timestampDelta());
+            Refusal refusal = copy ? headerOfCopy() : header();
+            if (refusal == null) {
+                refusal = producer();
             }
-            return maxTimestamp == batch.maxTimestamp()
-                    ? null
-                    : corrupt("highest timestamp " + maxTimestamp + ", but the header says " + batch.maxTimestamp());
+            if (refusal != null) {
+                return new Invalid(refusal);
+            }
+            readRecords(copy);
+            return copy ? copied() : produced();
+        } catch (BoundedOutput.LimitExceededException e) {
+            return new Invalid(tooLargeUncompressed());
         } catch (CorruptBatchException e) {
-            return corrupt(String.valueOf(e.getMessage()));
+            // The CRC is right, so the producer wrote these bytes, and sending them again cannot help.
+            return new Invalid(invalid(String.valueOf(e.getMessage())));
         } catch (CodecUnavailableException e) {
-            return new Refusal(
+            return new Invalid(new Refusal(
                     ErrorCode.UNSUPPORTED_BATCH,
                     "the node must open the batch and cannot: " + e.getMessage(),
-                    CodecUnavailableException.HINT);
+                    CodecUnavailableException.HINT));
         }
+    }
+
+    private @Nullable Refusal header() {
+        if (batch.count() < 1) {
+            return invalid("count " + batch.count() + ": a batch has at least one record");
+        }
+        if (batch.count() - 1 != batch.lastOffsetDelta()) {
+            return invalid("count " + batch.count() + ", last offset delta " + batch.lastOffsetDelta()
+                    + ": it must be one less");
+        }
+        return batch.isControl() ? invalid("a control batch: only a broker writes them") : null;
+    }
+
+    private @Nullable Refusal headerOfCopy() {
+        if (batch.isTransactional() || batch.isControl()) {
+            return unsupported(
+                    String.format("attributes 0x%04x: a copy is part of no transaction", batch.attributes()));
+        }
+        return batch.offsets() < 1 || batch.count() < 0 || batch.count() > batch.offsets()
+                ? invalid(batch.count() + " records do not fit into " + batch.offsets() + " offsets")
+                : null;
+    }
+
+    private @Nullable Refusal producer() {
+        // Without an id the two others mean nothing, and kafkajs sends zeros.
+        return batch.producerId() < 0 || (batch.producerEpoch() >= 0 && batch.baseSequence() >= 0)
+                ? null
+                : invalid("producer id " + batch.producerId() + ", epoch " + batch.producerEpoch() + ", sequence "
+                        + batch.baseSequence() + ": with an id, the others must be set, too");
+    }
+
+    private void readRecords(boolean copy) {
+        int count = batch.count();
+        int lastOffsetDelta = batch.lastOffsetDelta();
+        long baseTimestamp = batch.baseTimestamp();
+        int maxRecordBytes = batch.compression() == CompressionCodec.NONE ? Integer.MAX_VALUE : rules.maxRecordBytes();
+        // A producer's claim to a broker's timestamps is dropped, unless the batch has none or is to get them here.
+        boolean claimsAppendTime = !copy
+                && batch.hasLogAppendTime()
+                && (rules.logAppendTime() || batch.maxTimestamp() == RecordBatch.NO_TIMESTAMP);
+        int index = 0;
+        try (RecordStream records = new RecordStream(batch)) {
+            for (int previous = -1; index < count; index++) {
+                records.begin();
+                if (records.recordBytes() > maxRecordBytes) {
+                    throw new CorruptBatchException(records.recordBytes()
+                            + " bytes, but the topic's max.decompressed.message.bytes is " + maxRecordBytes);
+                }
+                int delta = records.offsetDelta();
+                if ((delta <= previous || delta > lastOffsetDelta) && misnumbered == null) {
+                    misnumbered = new RecordError(
+                            index,
+                            "offset delta " + delta + " is not above " + previous + " and at most " + lastOffsetDelta);
+                }
+                previous = delta;
+                checkRecord(index, records.skipRest(), baseTimestamp + records.timestampDelta(), claimsAppendTime);
+            }
+            if (!records.atEnd()) {
+                throw new CorruptBatchException("bytes are left behind the last record");
+            }
+            uncompressedBytes = records.position();
+        } catch (BoundedOutput.LimitExceededException e) {
+            throw e;
+        } catch (CorruptBatchException e) {
+            throw new CorruptBatchException(
+                    (index < count ? "record " + index + " of " + count : "count " + count) + ": " + e.getMessage(), e);
+        }
+    }
+
+    private void checkRecord(int index, boolean hasKey, long timestamp, boolean claimsAppendTime) {
+        maxTimestamp = Math.max(maxTimestamp, timestamp);
+        if (errors.size() == MAX_RECORD_ERRORS) {
+            return;
+        }
+        if (rules.keyRequired() && !hasKey) {
+            errors.add(new RecordError(index, "it has no key, but the topic is compacted"));
+            return;
+        }
+        Refusal refusal = null;
+        if (claimsAppendTime) {
+            refusal = Refusal.of(ErrorCode.INVALID_TIMESTAMP, "timestamp type LogAppendTime: only a broker sets it");
+        } else if (timestamp != RecordBatch.NO_TIMESTAMP && !rules.logAppendTime()) {
+            refusal = rules.timestampCheck().apply(timestamp).orElse(null);
+        }
+        if (refusal != null) {
+            errors.add(new RecordError(index, refusal.message()));
+            invalidTimestamp = invalidTimestamp == null ? refusal : invalidTimestamp;
+        }
+    }
+
+    private Result copied() {
+        if (misnumbered != null) {
+            return new Invalid(invalid(describe(misnumbered)));
+        }
+        boolean ownTimestamps = batch.count() > 0 && !batch.hasLogAppendTime();
+        return withHeader(
+                batch.attributes() & ~BatchLayout.UNDEFINED_BITS, ownTimestamps ? maxTimestamp : batch.maxTimestamp());
+    }
+
+    private Result produced() {
+        if (invalidTimestamp != null) {
+            return new Invalid(
+                    new Refusal(invalidTimestamp.code(), invalidTimestamp.message(), invalidTimestamp.hint(), errors));
+        }
+        if (!errors.isEmpty()) {
+            return new Invalid(new Refusal(
+                    ErrorCode.INVALID_RECORD,
+                    describe(errors.get(0)),
+                    "give every record a key, or set cleanup.policy=delete",
+                    errors));
+        }
+        CodecAndLevel target = rules.compression().orElse(CodecAndLevel.of(batch.compression()));
+        // Among the bits that go is the delete horizon: with it, compaction would remove tombstones before their time.
+        int attributes = (batch.attributes() & BatchLayout.TRANSACTIONAL_BIT)
+                | target.codec().id();
+        if (target.codec() != batch.compression()) {
+            return rewrite(target, attributes);
+        }
+        if (misnumbered == null) {
+            return withHeader(attributes, maxTimestamp);
+        }
+        return target.codec() == CompressionCodec.NONE
+                ? rewrite(target, attributes)
+                : new Invalid(invalid(describe(misnumbered)));
+    }
+
+    private String describe(RecordError error) {
+        return "record " + error.index() + " of " + batch.count() + ": " + error.message();
+    }
+
+    /** The batch itself if its header is right, otherwise a copy. */
+    private Result withHeader(int attributes, long largestTimestamp) {
+        if (attributes == batch.attributes()
+                && largestTimestamp == batch.maxTimestamp()
+                && batch.producerId() >= RecordBatch.NO_PRODUCER_ID) {
+            return new Valid(batch.bytes());
+        }
+        return seal(ByteBuffer.allocate(batch.sizeInBytes()).put(batch.buffer()).flip(), attributes, largestTimestamp);
+    }
+
+    /** Writes the records again, numbered from 0 and compressed for the topic. */
+    private Result rewrite(CodecAndLevel target, int attributes) {
+        boolean plain = target.codec() == CompressionCodec.NONE;
+        // Compressors reserve room for their worst case, so the exact limit is applied to the result.
+        int limit = rules.maxBytes() + Compression.MAX_RESERVE_BYTES;
+        BoundedOutput out =
+                new BoundedOutput(plain ? RecordBatch.HEADER_BYTES + uncompressedBytes : batch.sizeInBytes(), limit);
+        out.reserve(RecordBatch.HEADER_BYTES);
+        out.advance(RecordBatch.HEADER_BYTES);
+        String rewritten = "with the topic's compression (" + target.codec() + ") the batch has ";
+        try (OutputStream encoder = plain
+                ? out
+                : new BufferedOutputStream(
+                        Compression.of(target.codec()).encoder(target.level(), uncompressedBytes, out))) {
+            if (copyRecords(encoder) > RecordBatch.MAX_UNCOMPRESSED_BYTES) {
+                return new Invalid(tooLargeUncompressed());
+            }
+        } catch (BoundedOutput.LimitExceededException e) {
+            return new Invalid(tooLarge(rewritten + "too many bytes", rules.maxBytes()));
+        } catch (IOException e) {
+            throw new UncheckedIOException("compressing in memory", e);
+        }
+        return out.size() > rules.maxBytes()
+                ? new Invalid(tooLarge(rewritten + out.size() + " bytes", rules.maxBytes()))
+                : seal(out.toBuffer().put(0, batch.buffer(), 0, RecordBatch.HEADER_BYTES), attributes, maxTimestamp);
+    }
+
+    /** Returns the number of bytes written. */
+    private long copyRecords(OutputStream out) throws IOException {
+        byte[] scratch = new byte[4096];
+        long written = 0;
+        try (RecordStream records = new RecordStream(batch)) {
+            for (int index = 0; index < batch.count(); index++) {
+                records.begin();
+                long length = 1 + Varints.sizeOf(records.timestampDelta()) + Varints.sizeOf(index) + records.rest();
+                int at = Varints.write(scratch, 0, length);
+                written += at + length;
+                scratch[at++] = 0;
+                at = Varints.write(scratch, at, records.timestampDelta());
+                out.write(scratch, 0, Varints.write(scratch, at, index));
+                records.copyRest(out, scratch);
+            }
+        }
+        return written;
+    }
+
+    private Result seal(ByteBuffer copy, int attributes, long largestTimestamp) {
+        copy.putInt(BatchLayout.LENGTH, copy.limit() - BatchLayout.BEFORE_LENGTH_COUNTS)
+                .putShort(BatchLayout.ATTRIBUTES, (short) attributes)
+                .putLong(BatchLayout.MAX_TIMESTAMP, largestTimestamp)
+                .putLong(BatchLayout.PRODUCER_ID, Math.max(batch.producerId(), RecordBatch.NO_PRODUCER_ID));
+        return new Valid(copy.putInt(BatchLayout.CRC, BatchLayout.crcOf(copy, copy.limit())));
+    }
+
+    private static Refusal tooLarge(String what, int maxBytes) {
+        return new Refusal(
+                ErrorCode.RECORD_TOO_LARGE,
+                what + ": the topic takes at most " + maxBytes,
+                maxBytes < RecordBatch.MAX_BYTES
+                        ? "raise max.message.bytes of the topic, which allows batches of " + RecordBatch.MAX_BYTES
+                                + " at most, or send smaller records"
+                        : "send smaller records or smaller batches: no topic takes larger ones");
+    }
+
+    private static Refusal tooLargeUncompressed() {
+        return new Refusal(
+                ErrorCode.RECORD_TOO_LARGE,
+                "the records of the batch have more than " + RecordBatch.MAX_UNCOMPRESSED_BYTES
+                        + " bytes before compression",
+                "send smaller records or smaller batches: no topic takes larger ones");
     }
 
     private static Refusal corrupt(String message) {
         return Refusal.of(ErrorCode.CORRUPT_BATCH, message);
     }
 
+    private static Refusal invalid(String message) {
+        return Refusal.of(ErrorCode.INVALID_RECORD, message);
+    }
+
     private static Refusal unsupported(String message) {
         return Refusal.of(ErrorCode.UNSUPPORTED_BATCH, message);
     }
-
-    private RecordBatchValidator() {}
 }

@@ -9,9 +9,6 @@ import java.nio.ByteBuffer;
  * <p>Confined to one thread.
  */
 final class RecordCursor {
-    /** Key length and value length of a header. */
-    private static final int SMALLEST_HEADER = 2;
-
     private final ByteBuffer bytes;
     private final RecordBatch batch;
     private final int count;
@@ -100,7 +97,7 @@ final class RecordCursor {
     }
 
     private void skipHeaders(FieldReader reader) {
-        if (headerCount < 0 || headerCount > reader.remaining() / SMALLEST_HEADER) {
+        if (headerCount < 0 || headerCount > reader.remaining() / BatchLayout.SMALLEST_HEADER) {
             throw new CorruptBatchException(
                     headerCount + " headers cannot be in the " + reader.remaining() + " bytes left");
         }

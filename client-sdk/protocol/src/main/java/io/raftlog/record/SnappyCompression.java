@@ -1,7 +1,7 @@
 package io.raftlog.record;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.xerial.snappy.Snappy;
@@ -15,57 +15,72 @@ final class SnappyCompression extends Compression {
     private static final int VERSION = 1;
     private static final int FRAME_HEADER_BYTES = MAGIC.length + 8;
     private static final int BLOCK_BYTES = 32 << 10;
+    /** The densest element of a block has 3 bytes and stands for 64. */
+    private static final int MAX_RATIO = 22;
+
+    SnappyCompression() {
+        super(CompressionCodec.SNAPPY);
+    }
 
     @Override
-    void compress(byte[] source, int begin, int end, BoundedOutput target) {
+    OutputStream encoder(int level, int expectedBytes, BoundedOutput target) {
         target.write(MAGIC, 0, MAGIC.length);
         target.writeBigEndian(VERSION);
         target.writeBigEndian(VERSION);
-        try {
-            for (int at = begin; at < end; at += BLOCK_BYTES) {
-                int length = Math.min(BLOCK_BYTES, end - at);
+        return new BlockEncoder(BLOCK_BYTES) {
+            @Override
+            void writeBlock(byte[] source, int begin, int length) throws IOException {
                 target.reserve(4 + Snappy.maxCompressedLength(length));
                 int lengthAt = target.size();
                 target.writeBigEndian(0);
-                int compressed = Snappy.compress(source, at, length, target.array(), target.size());
+                int compressed = Snappy.compress(source, begin, length, target.array(), target.size());
                 ByteBuffer.wrap(target.array()).putInt(lengthAt, compressed);
                 target.advance(compressed);
             }
-        } catch (IOException e) {
-            throw new UncheckedIOException("compressing in memory", e);
-        }
+        };
     }
 
     @Override
-    void decompress(byte[] source, int begin, int end, BoundedOutput target) {
+    Decoder decoder(byte[] source, int begin, int end) {
         int magicEnd = begin + MAGIC.length;
         if (magicEnd > end || !Arrays.equals(source, begin, magicEnd, MAGIC, 0, MAGIC.length)) {
-            decompressBlock(source, begin, end - begin, target);
-            return;
+            return target -> {
+                decompressBlock(source, begin, end - begin, target);
+                return false;
+            };
         }
-        ByteBuffer bytes = ByteBuffer.wrap(source);
-        int at = begin + FRAME_HEADER_BYTES;
-        if (at > end) {
+        if (begin + FRAME_HEADER_BYTES > end) {
             throw new CorruptBatchException("the snappy frame header is cut");
         }
-        while (at < end) {
-            int left = end - at - 4;
-            int length = left < 0 ? -1 : bytes.getInt(at);
-            if (length < 0 || length > left) {
-                throw new CorruptBatchException("a snappy block of " + length + " bytes, but " + left + " are left");
-            }
-            decompressBlock(source, at + 4, length, target);
-            at += 4 + length;
+        ByteBuffer blocks = ByteBuffer.wrap(source, begin + FRAME_HEADER_BYTES, end - begin - FRAME_HEADER_BYTES);
+        if (blocks.getInt(magicEnd) < VERSION) {
+            // The Java library, and so Kafka's consumer, would not read it.
+            throw new CorruptBatchException("snappy frame version " + blocks.getInt(magicEnd) + " is not defined");
         }
+        return target -> {
+            if (blocks.hasRemaining()) {
+                int length = blocks.remaining() < 4 ? -1 : blocks.getInt();
+                if (length < 0 || length > blocks.remaining()) {
+                    throw new CorruptBatchException(
+                            "a snappy block of " + length + " bytes, but " + blocks.remaining() + " are left");
+                }
+                decompressBlock(source, blocks.position(), length, target);
+                blocks.position(blocks.position() + length);
+            }
+            return blocks.hasRemaining();
+        };
     }
 
-    private static void decompressBlock(byte[] source, int begin, int length, BoundedOutput target) {
+    private void decompressBlock(byte[] source, int begin, int length, BoundedOutput target) {
         try {
             int plain = Snappy.uncompressedLength(source, begin, length);
+            if (plain < 0 || plain / MAX_RATIO > length) {
+                throw new CorruptBatchException("a snappy block of " + length + " bytes cannot hold " + plain);
+            }
             target.reserve(plain);
             target.advance(Snappy.uncompress(source, begin, length, target.array(), target.size()));
         } catch (IOException e) {
-            throw new CorruptBatchException("the records are no snappy blocks: " + e.getMessage(), e);
+            throw unreadable(e);
         }
     }
 }

@@ -1,20 +1,39 @@
 package io.raftlog.record;
 
+import com.github.luben.zstd.RecyclingBufferPool;
 import com.github.luben.zstd.Zstd;
-import com.github.luben.zstd.ZstdException;
+import com.github.luben.zstd.ZstdCompressCtx;
+import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
+import com.github.luben.zstd.ZstdOutputStreamNoFinalizer;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.OutputStream;
 
 /**
- * Zstandard frames, decompressed in one step into the target. A stream would need a window whose size the sender
- * chooses.
+ * Zstandard frames. The sender chooses the decoder's window, up to the library's limit of 128 MiB. It is native memory,
+ * of which only as much is touched as was decompressed.
  */
 final class ZstdCompression extends Compression {
-    private static final int LEVEL = 3;
+    private static final int DEFAULT_LEVEL =
+            CodecAndLevel.of(CompressionCodec.ZSTD).level();
+    private static final int MIN_TABLE_LOG = 10;
+    private static final int MAX_TABLE_LOG = 21;
+    /** The levels above it mainly add a larger window, with tables of hundreds of MiB. */
+    private static final int BEST_LEVEL = 19;
 
+    private static final int WHOLE_BATCH_WINDOW_LOG = Integer.numberOfTrailingZeros(RecordBatch.MAX_UNCOMPRESSED_BYTES);
+
+    ZstdCompression() {
+        super(CompressionCodec.ZSTD);
+    }
+
+    /** In one step, which is faster than a stream for the small batches of producers. */
     @Override
     void compress(byte[] source, int begin, int end, BoundedOutput target) {
         int most = (int) Zstd.compressBound(end - begin);
         target.reserve(most);
-        long written = Zstd.compressByteArray(target.array(), target.size(), most, source, begin, end - begin, LEVEL);
+        long written =
+                Zstd.compressByteArray(target.array(), target.size(), most, source, begin, end - begin, DEFAULT_LEVEL);
         if (Zstd.isError(written)) {
             throw new IllegalStateException("zstd: " + Zstd.getErrorName(written));
         }
@@ -22,30 +41,33 @@ final class ZstdCompression extends Compression {
     }
 
     @Override
-    void decompress(byte[] source, int begin, int end, BoundedOutput target) {
-        long stored = Zstd.getFrameContentSize(source, begin, end - begin);
-        if (stored > target.room()) {
-            throw target.tooMany();
-        }
-        // Negative if the frame stores no size, or is invalid, which is detected below.
-        target.reserve((int) Math.max(stored, 0));
-        while (!fits(source, begin, end, target)) {
-            // Producers that compress while appending store no size. Doubling costs at most as much again.
-            target.reserve(target.array().length - target.size() + 1);
+    void compressBest(byte[] source, int begin, int end, BoundedOutput target) {
+        int most = (int) Zstd.compressBound(end - begin);
+        target.reserve(most);
+        try (ZstdCompressCtx zstd = new ZstdCompressCtx().setLevel(BEST_LEVEL).setLong(WHOLE_BATCH_WINDOW_LOG)) {
+            target.advance(zstd.compressByteArray(target.array(), target.size(), most, source, begin, end - begin));
         }
     }
 
-    private static boolean fits(byte[] source, int begin, int end, BoundedOutput target) {
-        int capacity = target.array().length - target.size();
+    @Override
+    OutputStream encoder(int level, int expectedBytes, BoundedOutput target) throws IOException {
+        var zstd = new ZstdOutputStreamNoFinalizer(target, RecyclingBufferPool.INSTANCE, level);
+        if (level > DEFAULT_LEVEL) {
+            // A stream sizes its tables for endless input: more than 600 MiB at level 22.
+            int sizeLog = Integer.SIZE - Integer.numberOfLeadingZeros(expectedBytes);
+            int log = Math.max(MIN_TABLE_LOG, Math.min(sizeLog, MAX_TABLE_LOG));
+            zstd.setWindowLog(log).setHashLog(log).setChainLog(log);
+        }
+        return zstd;
+    }
+
+    @Override
+    Decoder decoder(byte[] source, int begin, int end) {
         try {
-            target.advance((int)
-                    Zstd.decompressByteArray(target.array(), target.size(), capacity, source, begin, end - begin));
-            return true;
-        } catch (ZstdException e) {
-            if (e.getErrorCode() == Zstd.errDstSizeTooSmall()) {
-                return false;
-            }
-            throw new CorruptBatchException("the records are no zstd frame: " + e.getMessage(), e);
+            return decoderOf(new ZstdInputStreamNoFinalizer(
+                    new ByteArrayInputStream(source, begin, end - begin), RecyclingBufferPool.INSTANCE));
+        } catch (IOException e) {
+            throw unreadable(e);
         }
     }
 }

@@ -10,9 +10,14 @@ public final class JavaProgram {
 
     /** Runs the main method of a class of this process's class path. */
     public static ProcessBuilder of(Class<?> main, String... arguments) {
+        return withHeap("256m", main, arguments);
+    }
+
+    /** @param maxHeap as for {@code -Xmx} */
+    public static ProcessBuilder withHeap(String maxHeap, Class<?> main, String... arguments) {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx256m",
+                "-Xmx" + maxHeap,
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),

@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.record.RecordBatchValidator.Depth;
+import io.raftlog.protocol.Refusal;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Arrays;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -31,7 +35,7 @@ class DecompressionBombTest {
 
         assertThatThrownBy(() -> batch.records(BOUND).iterator())
                 .isInstanceOf(CorruptBatchException.class)
-                .hasMessageContaining(codec == CompressionCodec.LZ4 ? "" : String.valueOf(BOUND));
+                .hasMessageContaining(String.valueOf(BOUND));
 
         assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(8L * BOUND);
     }
@@ -49,11 +53,49 @@ class DecompressionBombTest {
 
     @ParameterizedTest
     @EnumSource(value = CompressionCodec.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
-    void theValidatorRefusesABomb(CompressionCodec codec) {
-        ByteBuffer bomb = SampleBatch.of(codec, SampleRecord.ofSize(BOMB)).encode();
+    void theValidatorRefusesABombWithoutHoldingIt(CompressionCodec codec) throws IOException {
+        int valueBytes = RecordBatch.MAX_UNCOMPRESSED_BYTES;
+        byte[] start = new byte[16];
+        int at = Varints.write(start, 0, 4 + Varints.sizeOf(valueBytes) + valueBytes + 1) + 3;
+        at = Varints.write(start, Varints.write(start, at, -1), valueBytes);
+        BoundedOutput records = new BoundedOutput(0, Integer.MAX_VALUE);
+        try (OutputStream out =
+                Compression.of(codec).encoder(CodecAndLevel.of(codec).level(), valueBytes, records)) {
+            out.write(start, 0, at);
+            byte[] zeros = new byte[BOUND];
+            for (int i = 0; i <= valueBytes / BOUND; i++) {
+                out.write(zeros);
+            }
+        }
+        ByteBuffer bomb = Forgery.batch(codec, 1, Arrays.copyOf(records.array(), records.size()));
+        long before = threads.getCurrentThreadAllocatedBytes();
 
-        assertThat(RecordBatchValidator.check(bomb, Integer.MAX_VALUE, Depth.ALL_RECORDS, BOUND))
-                .hasValueSatisfying(refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT_BATCH));
+        assertThat(Forgery.refusal(bomb, RecordBatch.MAX_BYTES))
+                .hasValueSatisfying(refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.RECORD_TOO_LARGE));
+
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(4L * BOUND);
+    }
+
+    @ParameterizedTest
+    @EnumSource(CompressionCodec.class)
+    void aBatchIsCompressedAgainWithoutHoldingItsRecords(CompressionCodec target) {
+        CompressionCodec source = target == CompressionCodec.ZSTD ? CompressionCodec.LZ4 : CompressionCodec.ZSTD;
+        ByteBuffer bomb = SampleBatch.of(source, SampleRecord.ofSize(BOMB)).encode();
+        var rules = new BatchRules(
+                BOUND,
+                Integer.MAX_VALUE,
+                false,
+                false,
+                time -> Optional.empty(),
+                Optional.of(CodecAndLevel.of(target)));
+        long before = threads.getCurrentThreadAllocatedBytes();
+
+        Optional<Refusal> refusal = RecordBatchValidator.validate(bomb, rules).refusal();
+
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(8L * BOUND);
+        boolean fits = target != CompressionCodec.NONE && target != CompressionCodec.SNAPPY;
+        assertThat(refusal.map(Refusal::code))
+                .isEqualTo(fits ? Optional.empty() : Optional.of(ErrorCode.RECORD_TOO_LARGE));
     }
 
     @ParameterizedTest
@@ -84,9 +126,7 @@ class DecompressionBombTest {
                 .putLong(1L << 60)
                 .array();
 
-        assertThatThrownBy(() -> decode(CompressionCodec.ZSTD, frame))
-                .isInstanceOf(CorruptBatchException.class)
-                .hasMessageContaining(String.valueOf(BOUND));
+        assertThatThrownBy(() -> decode(CompressionCodec.ZSTD, frame)).isInstanceOf(CorruptBatchException.class);
     }
 
     @Test

@@ -1,6 +1,8 @@
 package io.raftlog.record;
 
+import io.raftlog.protocol.Refusal;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 
 /** Batches that no builder makes, with length and CRC put right, so that what lies behind those is put to the test. */
 final class Forgery {
@@ -27,6 +29,11 @@ final class Forgery {
                 .putInt(BatchLayout.COUNT, count)
                 .putInt(BatchLayout.LAST_OFFSET_DELTA, count - 1);
         return sealed(batch);
+    }
+
+    /** Why a topic with no other rule than this limit refuses the batch. */
+    static Optional<Refusal> refusal(ByteBuffer batch, int maxBytes) {
+        return RecordBatchValidator.validate(batch, BatchRules.upTo(maxBytes)).refusal();
     }
 
     private Forgery() {}

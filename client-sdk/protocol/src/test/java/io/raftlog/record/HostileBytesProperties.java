@@ -3,6 +3,8 @@ package io.raftlog.record;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.record.RecordBatchValidator.Result;
+import io.raftlog.record.RecordBatchValidator.Valid;
 import java.nio.ByteBuffer;
 import java.util.Random;
 import java.util.Set;
@@ -26,13 +28,13 @@ class HostileBytesProperties {
         for (int bit = firstBit; bit < batch.limit() * 8; bit += bit < RecordBatch.HEADER_BYTES * 8 ? 1 : 37) {
             flip(batch, bit);
 
-            assertThat(RecordBatchValidator.check(batch, Integer.MAX_VALUE))
+            assertThat(Forgery.refusal(batch, Integer.MAX_VALUE))
                     .as("bit %d", bit)
                     .isPresent();
 
             flip(batch, bit);
         }
-        assertThat(RecordBatchValidator.check(batch, Integer.MAX_VALUE)).isEmpty();
+        assertThat(Forgery.refusal(batch, Integer.MAX_VALUE)).isEmpty();
     }
 
     @Property(tries = 20_000)
@@ -82,7 +84,7 @@ class HostileBytesProperties {
 
     @Property(tries = 5_000)
     void randomBytesAreNoBatches(@ForAll byte[] bytes) {
-        assertThat(RecordBatchValidator.check(ByteBuffer.wrap(bytes), BOUND)).isPresent();
+        assertThat(Forgery.refusal(ByteBuffer.wrap(bytes), BOUND)).isPresent();
         try {
             RecordBatches.in(ByteBuffer.wrap(bytes))
                     .forEach(batch -> batch.records(BOUND).forEach(Record::headers));
@@ -109,12 +111,11 @@ class HostileBytesProperties {
 
     /** Reads and checks the batch every way there is; the two ways agree on whether it is one. */
     private static void survives(ByteBuffer batch) {
-        boolean refused = RecordBatchValidator.check(
-                        batch, Integer.MAX_VALUE, RecordBatchValidator.Depth.ALL_RECORDS, BOUND)
-                .isPresent();
+        Result result = RecordBatchValidator.validate(batch, BatchRules.upTo(RecordBatch.MAX_BYTES));
+        boolean refused = result.refusal().isPresent();
         boolean corrupt = false;
         try {
-            RecordBatch view = RecordBatch.of(batch);
+            RecordBatch view = RecordBatch.of(result instanceof Valid valid ? valid.batch() : batch);
             for (Record record : view.records(BOUND)) {
                 assertThat(record.headers()).hasSizeLessThan(batch.limit() + BOUND);
                 assertThat(Set.of(record.hashCode(), record.toString())).hasSize(2);

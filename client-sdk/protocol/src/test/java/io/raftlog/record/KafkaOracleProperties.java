@@ -2,9 +2,12 @@ package io.raftlog.record;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.record.RecordBatchValidator.Valid;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.domains.Domain;
 import net.jqwik.api.domains.DomainContext;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
@@ -33,12 +36,33 @@ class KafkaOracleProperties {
 
         RecordBatch ours = RecordBatch.of(bytes);
 
-        assertThat(RecordBatchValidator.check(
-                        bytes, bytes.remaining(), RecordBatchValidator.Depth.ALL_RECORDS, 10_000_000))
-                .isEmpty();
+        assertThat(Forgery.refusal(bytes, bytes.remaining())).isEmpty();
         assertThat(ours.compression()).isEqualTo(sample.codec());
         assertThat(SampleBatch.decode(ours)).isEqualTo(sample.records());
         assertSameHeader(ours, KafkaOracle.read(bytes));
+    }
+
+    @Property(tries = 300)
+    void kafkaReadsWhatWeCompressAgain(
+            @ForAll SampleBatch sample, @ForAll CompressionCodec codec, @ForAll @IntRange(min = 1, max = 9) int level) {
+        var rules = new BatchRules(
+                RecordBatch.MAX_BYTES,
+                Integer.MAX_VALUE,
+                false,
+                false,
+                timestamp -> Optional.empty(),
+                Optional.of(new CodecAndLevel(codec, level)));
+        ByteBuffer sent = KafkaOracle.write(sample);
+
+        ByteBuffer stored = ((Valid) RecordBatchValidator.validate(sent, rules)).batch();
+
+        MutableRecordBatch kafka = KafkaOracle.read(stored);
+        assertThat(kafka.compressionType().id).isEqualTo((byte) codec.id());
+        assertThat(KafkaOracle.records(kafka)).isEqualTo(sample.records());
+        assertThat(SampleBatch.decode(RecordBatch.of(stored))).isEqualTo(sample.records());
+        assertThat(kafka.maxTimestamp()).isEqualTo(KafkaOracle.read(sent).maxTimestamp());
+        assertThat(kafka.baseSequence()).isEqualTo(sample.baseSequence());
+        assertSameHeader(RecordBatch.of(stored), kafka);
     }
 
     @Property

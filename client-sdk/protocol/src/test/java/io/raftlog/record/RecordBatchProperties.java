@@ -24,12 +24,7 @@ class RecordBatchProperties {
         assertThat(batch.records(RecordBatch.MAX_UNCOMPRESSED_BYTES))
                 .extracting(Record::offset)
                 .isEqualTo(offsets(0, sample.records().size()));
-        assertThat(RecordBatchValidator.check(
-                        batch.buffer(),
-                        batch.sizeInBytes(),
-                        RecordBatchValidator.Depth.ALL_RECORDS,
-                        RecordBatch.MAX_UNCOMPRESSED_BYTES))
-                .isEmpty();
+        assertThat(Forgery.refusal(batch.buffer(), batch.sizeInBytes())).isEmpty();
     }
 
     @Property(tries = 100)
@@ -75,7 +70,7 @@ class RecordBatchProperties {
             ByteBuffer prefix = bytes.slice(0, end);
 
             assertThatThrownBy(() -> RecordBatch.of(prefix)).isInstanceOf(CorruptBatchException.class);
-            assertThat(RecordBatchValidator.check(prefix, Integer.MAX_VALUE)).isPresent();
+            assertThat(Forgery.refusal(prefix, Integer.MAX_VALUE)).isPresent();
             assertThat(RecordBatches.in(prefix)).isEmpty();
         }
     }

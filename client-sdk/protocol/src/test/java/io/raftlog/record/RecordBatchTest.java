@@ -4,10 +4,14 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.github.luben.zstd.ZstdOutputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.Random;
 import java.util.function.Consumer;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.TimestampType;
@@ -19,6 +23,73 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class RecordBatchTest {
     private static final int BOUND = 10_000;
+
+    @Test
+    void aDeleteHorizonNeverMakesABatchLargerThanTheLargest() {
+        var tombstone = new SampleRecord(0, ByteBuffer.allocate(RecordBatch.MAX_BYTES - 74), null, List.of());
+        RecordBatch batch =
+                RecordBatch.of(SampleBatch.of(CompressionCodec.NONE, tombstone).encode());
+        assertThat(batch.sizeInBytes()).isEqualTo(RecordBatch.MAX_BYTES);
+
+        var filtered = RecordBatchFilter.filter(batch, (offset, key, hasValue) -> true, 1L << 41, 0);
+
+        assertThat(filtered).isEqualTo(RecordBatchFilter.Filtered.unchanged(batch));
+    }
+
+    @Test
+    void aBatchThatWasCompressedWellStaysWithinTheLimitWhenItLosesARecord() throws IOException {
+        RecordBatch batch = withDistantRepetitions(3 << 20, 6);
+
+        RecordBatch left = withoutFirstRecord(batch);
+
+        assertThat(left.sizeInBytes()).isLessThanOrEqualTo(RecordBatch.MAX_BYTES);
+        assertThat(SampleBatch.decode(left).equals(SampleBatch.decode(batch).subList(1, 2)))
+                .as("the second record is left")
+                .isTrue();
+    }
+
+    @Test
+    void aBatchThatFitsInNoCodecIsNeitherWrittenNorKeptWithItsObsoleteRecords() {
+        // Only an encoder that is better than ours makes such a batch. One that is too large already stands in for it.
+        RecordBatch batch = RecordBatch.of(smallRecordAnd(new byte[RecordBatch.MAX_BYTES]));
+
+        assertThatThrownBy(() -> withoutFirstRecord(batch))
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessageContaining("cannot be compacted");
+    }
+
+    private static RecordBatch withoutFirstRecord(RecordBatch batch) {
+        return RecordBatchFilter.filter(
+                        batch, (offset, key, hasValue) -> offset > 0, 0, RecordBatch.MAX_UNCOMPRESSED_BYTES)
+                .rewritten()
+                .orElseThrow();
+    }
+
+    private static ByteBuffer smallRecordAnd(byte[] value) {
+        MemoryRecordsBuilder plain = MemoryRecords.builder(
+                ByteBuffer.allocate(value.length + 1000), Compression.NONE, TimestampType.CREATE_TIME, 0);
+        plain.append(0, new byte[1], new byte[1]);
+        plain.append(0, new byte[2], value);
+        return plain.build().buffer();
+    }
+
+    /** A small record and a large one, compressed with a window that zstd's default level does not have. */
+    private static RecordBatch withDistantRepetitions(int distance, int times) throws IOException {
+        byte[] noise = new byte[distance];
+        new Random(1).nextBytes(noise);
+        ByteBuffer value = ByteBuffer.allocate(distance * times);
+        while (value.hasRemaining()) {
+            value.put(noise);
+        }
+        ByteBuffer bytes = smallRecordAnd(value.array());
+        ByteArrayOutputStream compressed = new ByteArrayOutputStream();
+        try (ZstdOutputStream out = new ZstdOutputStream(compressed).setLong(25)) {
+            out.write(bytes.array(), bytes.arrayOffset() + BatchLayout.RECORDS, bytes.limit() - BatchLayout.RECORDS);
+        }
+        RecordBatch batch = RecordBatch.of(Forgery.batch(CompressionCodec.ZSTD, 2, compressed.toByteArray()));
+        assertThat(batch.sizeInBytes()).isLessThan(RecordBatch.MAX_BYTES);
+        return batch;
+    }
 
     @Test
     void recordsThatCompactionLeftKeepTheirOffsets() {

@@ -3,9 +3,12 @@ package io.raftlog.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.RecordError;
 import io.raftlog.protocol.Refusal;
-import io.raftlog.record.RecordBatchValidator.Depth;
+import io.raftlog.record.RecordBatchValidator.Result;
+import io.raftlog.record.RecordBatchValidator.Valid;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -17,70 +20,74 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class RecordBatchValidatorTest {
     private static final int LIMIT = 10_000;
+    private static final BatchRules RULES = BatchRules.upTo(LIMIT);
 
     @ParameterizedTest
     @EnumSource(CompressionCodec.class)
     void aBatchAsBuiltIsTaken(CompressionCodec codec) {
         ByteBuffer batch = SampleBatch.compressible(codec).encode();
 
-        for (Depth depth : Depth.values()) {
-            assertThat(RecordBatchValidator.check(batch, LIMIT, depth, LIMIT)).isEmpty();
-        }
+        assertThat(stored(batch, RULES).buffer()).isEqualTo(batch);
     }
 
     @Test
     void theLimitIsInclusive() {
         ByteBuffer batch = SampleBatch.compressible(CompressionCodec.NONE).encode();
 
-        assertThat(RecordBatchValidator.check(batch, batch.remaining())).isEmpty();
+        assertThat(Forgery.refusal(batch, batch.remaining())).isEmpty();
         assertRefused(
-                RecordBatchValidator.check(batch, batch.remaining() - 1),
+                Forgery.refusal(batch, batch.remaining() - 1),
                 ErrorCode.RECORD_TOO_LARGE,
                 String.valueOf(batch.remaining()));
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 3, -1})
-    void otherMagicsAreRefused(int magic) {
-        assertRefused(
-                changed(b -> b.put(BatchLayout.MAGIC, (byte) magic)), ErrorCode.UNSUPPORTED_BATCH, "magic " + magic);
+    @CsvSource({"0, UNSUPPORTED_BATCH", "1, UNSUPPORTED_BATCH", "3, CORRUPT_BATCH", "-1, CORRUPT_BATCH"})
+    void otherMagicsAreRefused(byte magic, ErrorCode code) {
+        assertRefused(changed(b -> b.put(BatchLayout.MAGIC, magic)), code, "magic " + magic);
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, -1, 48, Integer.MAX_VALUE, Integer.MIN_VALUE})
-    void aLengthThatIsNotTheBuffersIsRefused(int length) {
-        ByteBuffer batch =
-                Forgery.copy(SampleBatch.compressible(CompressionCodec.NONE).encode());
-        batch.putInt(BatchLayout.LENGTH, length);
+    @CsvSource({"0, CORRUPT_BATCH", "-1, CORRUPT_BATCH", "-2147483648, CORRUPT_BATCH", "2147483647, INVALID_RECORD"})
+    void aLengthThatIsNotTheBuffersIsRefused(int length, ErrorCode code) {
+        ByteBuffer batch = sample(CompressionCodec.NONE).putInt(BatchLayout.LENGTH, length);
 
-        assertRefused(RecordBatchValidator.check(batch, LIMIT), ErrorCode.CORRUPT_BATCH, "length field " + length);
+        assertRefused(check(batch), code, "length field " + length);
     }
 
     @Test
-    void bytesBehindTheBatchAreRefused() {
-        ByteBuffer batch = SampleBatch.compressible(CompressionCodec.NONE).encode();
+    void twoBatchesOrNoneAreRefused() {
+        ByteBuffer batch = sample(CompressionCodec.NONE);
         ByteBuffer twice = ByteBuffer.allocate(2 * batch.remaining());
         twice.put(batch.duplicate()).put(batch.duplicate()).flip();
 
-        assertRefused(RecordBatchValidator.check(twice, LIMIT), ErrorCode.CORRUPT_BATCH, "exactly one whole batch");
+        assertRefused(check(twice), ErrorCode.INVALID_RECORD, "exactly one whole batch");
+        assertRefused(check(ByteBuffer.allocate(0)), ErrorCode.INVALID_RECORD, "0 bytes");
     }
 
     @ParameterizedTest
     @CsvSource({
         "0x05, UNSUPPORTED_BATCH, codec 5",
         "0x07, UNSUPPORTED_BATCH, codec 7",
-        "0x08, UNSUPPORTED_BATCH, timestamps by the broker",
-        "0x10, UNSUPPORTED_BATCH, transactional",
-        "0x20, INVALID_REQUEST, control",
-        "0x30, INVALID_REQUEST, control",
-        "0x40, INVALID_REQUEST, delete-horizon",
-        "0x80, UNSUPPORTED_BATCH, 0x0080",
-        "0x8000, UNSUPPORTED_BATCH, 0x8000",
+        "0x01, INVALID_RECORD, no gzip",
+        "0x02, INVALID_RECORD, snappy",
+        "0x03, INVALID_RECORD, no LZ4",
+        "0x04, INVALID_RECORD, no zstd",
+        "0x20, INVALID_RECORD, control",
+        "0x30, INVALID_RECORD, control",
     })
-    void attributesThatAreNotAClientsAreRefused(String bits, ErrorCode code, String message) {
+    void attributesThatCannotBeTrueAreRefused(String bits, ErrorCode code, String message) {
         short attributes = (short) (int) Integer.decode(bits);
 
         assertRefused(changed(b -> b.putShort(BatchLayout.ATTRIBUTES, attributes)), code, message);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0x08, 0x40, 0x80, 0x8000})
+    void attributesThatAreNotAProducersAreCleared(int bits) {
+        ByteBuffer batch = sample(CompressionCodec.NONE).putShort(BatchLayout.ATTRIBUTES, (short) bits);
+
+        assertThat(stored(Forgery.sealed(batch), RULES).buffer()).isEqualTo(sample(CompressionCodec.NONE));
     }
 
     @ParameterizedTest
@@ -88,38 +95,57 @@ class RecordBatchValidatorTest {
     void aCountThatDoesNotFitIsRefused(int count, int lastOffsetDelta) {
         assertRefused(
                 changed(b -> b.putInt(BatchLayout.COUNT, count).putInt(BatchLayout.LAST_OFFSET_DELTA, lastOffsetDelta)),
-                ErrorCode.CORRUPT_BATCH,
+                ErrorCode.INVALID_RECORD,
                 "count " + count);
     }
 
-    @Test
-    void aFewBytesAreNotMillionsOfRecords() {
-        byte[] three = new byte[3 * BatchLayout.SMALLEST_RECORD];
-        int most = RecordBatch.MAX_UNCOMPRESSED_BYTES / BatchLayout.SMALLEST_RECORD;
+    /** Sarama before 1.45.1 writes -1. */
+    @ParameterizedTest
+    @EnumSource(CompressionCodec.class)
+    void theLargestTimestampIsTakenFromTheRecords(CompressionCodec codec) {
+        for (long claimed : new long[] {-1, 0, Long.MIN_VALUE, Long.MAX_VALUE}) {
+            ByteBuffer batch = Forgery.sealed(sample(codec).putLong(BatchLayout.MAX_TIMESTAMP, claimed));
 
-        assertThat(check(Forgery.batch(CompressionCodec.NONE, 3, three))).isEmpty();
-        assertRefused(check(Forgery.batch(CompressionCodec.NONE, 4, three)), ErrorCode.CORRUPT_BATCH, "count 4");
-        assertThat(check(Forgery.batch(CompressionCodec.ZSTD, most, three))).isEmpty();
-        assertRefused(check(Forgery.batch(CompressionCodec.ZSTD, most + 1, three)), ErrorCode.CORRUPT_BATCH, "count 9");
+            assertThat(stored(batch, RULES).buffer()).isEqualTo(sample(codec));
+            assertThat(batch.getLong(BatchLayout.MAX_TIMESTAMP)).isEqualTo(claimed);
+        }
     }
 
     @ParameterizedTest
-    @CsvSource({"-2, 5", "5, 4", "0, -1", "-9223372036854775808, 9223372036854775807"})
-    void timestampsThatContradictEachOtherAreRefused(long base, long max) {
-        assertRefused(
-                changed(b -> b.putLong(BatchLayout.BASE_TIMESTAMP, base).putLong(BatchLayout.MAX_TIMESTAMP, max)),
-                ErrorCode.CORRUPT_BATCH,
-                "base timestamp " + base);
+    @EnumSource(CompressionCodec.class)
+    void eachRecordAtFaultIsNamed(CompressionCodec codec) {
+        Refusal late = Refusal.of(ErrorCode.INVALID_TIMESTAMP, "late");
+        var rules = new BatchRules(
+                LIMIT, LIMIT, true, false, time -> Optional.of(late).filter(it -> time > 5), Optional.empty());
+        ByteBuffer value = ByteBuffer.allocate(200);
+        var good = new SampleRecord(5, value, value, List.of());
+        var keyless = new SampleRecord(5, null, value, List.of());
+        ByteBuffer hidden = SampleBatch.of(codec, good, keyless, good, new SampleRecord(6, value, value, List.of()))
+                .encode();
+
+        Refusal keys = RecordBatchValidator.validate(
+                        SampleBatch.of(codec, good, keyless, keyless).encode(), rules)
+                .refusal()
+                .orElseThrow();
+        Refusal both = RecordBatchValidator.validate(
+                        Forgery.sealed(Forgery.copy(hidden).putLong(BatchLayout.MAX_TIMESTAMP, 5)), rules)
+                .refusal()
+                .orElseThrow();
+
+        assertThat(keys.code()).isEqualTo(ErrorCode.INVALID_RECORD);
+        assertThat(keys.recordErrors()).extracting(RecordError::index).containsExactly(1, 2);
+        assertThat(both.code()).isEqualTo(ErrorCode.INVALID_TIMESTAMP);
+        assertThat(both.recordErrors()).extracting(RecordError::index).containsExactly(1, 3);
     }
 
     @ParameterizedTest
-    @CsvSource({"0, -1, 0", "0, 0, -1", "5, -1, -1", "-2, 0, 0", "5, 0, -7"})
+    @CsvSource({"0, -1, 0", "0, 0, -1", "5, -1, -1", "5, 0, -7"})
     void halfAProducerIdentityIsRefused(long id, short epoch, int sequence) {
         assertRefused(
                 changed(b -> b.putLong(BatchLayout.PRODUCER_ID, id)
                         .putShort(BatchLayout.PRODUCER_EPOCH, epoch)
                         .putInt(BatchLayout.BASE_SEQUENCE, sequence)),
-                ErrorCode.INVALID_REQUEST,
+                ErrorCode.INVALID_RECORD,
                 "producer id " + id);
     }
 
@@ -133,77 +159,58 @@ class RecordBatchValidatorTest {
     }
 
     @Test
-    void theFieldsThatTheLeaderSetsAreNotLookedAt() {
-        assertThat(changed(b -> b.putLong(BatchLayout.BASE_OFFSET, 99).putInt(BatchLayout.LEADER_EPOCH, 3)))
-                .isEmpty();
+    void theBaseOffsetIsZeroAndTheLeaderEpochIsIgnored() {
+        assertThat(changed(b -> b.putInt(BatchLayout.LEADER_EPOCH, 3))).isEmpty();
+        assertRefused(changed(b -> b.putLong(BatchLayout.BASE_OFFSET, 99)), ErrorCode.INVALID_RECORD, "offset 99");
     }
 
     @ParameterizedTest
     @EnumSource(CompressionCodec.class)
-    void onlyADeepCheckSeesThatRecordsAreMissing(CompressionCodec codec) {
-        ByteBuffer batch = Forgery.copy(SampleBatch.compressible(codec).encode());
-        batch.putInt(BatchLayout.COUNT, 21).putInt(BatchLayout.LAST_OFFSET_DELTA, 20);
-        Forgery.sealed(batch);
+    void theHeaderCountsTheRecords(CompressionCodec codec) {
+        ByteBuffer more = sample(codec).putInt(BatchLayout.COUNT, 21).putInt(BatchLayout.LAST_OFFSET_DELTA, 20);
+        ByteBuffer fewer = sample(codec).putInt(BatchLayout.COUNT, 19).putInt(BatchLayout.LAST_OFFSET_DELTA, 18);
 
-        Optional<Refusal> plain = RecordBatchValidator.check(batch, LIMIT, Depth.PLAIN_RECORDS, LIMIT);
-        Optional<Refusal> all = RecordBatchValidator.check(batch, LIMIT, Depth.ALL_RECORDS, LIMIT);
-
-        assertThat(RecordBatchValidator.check(batch, LIMIT)).isEmpty();
-        assertThat(plain.isPresent()).isEqualTo(codec == CompressionCodec.NONE);
-        assertRefused(all, ErrorCode.CORRUPT_BATCH, "record 20 of 21");
-    }
-
-    @Test
-    void aDeepCheckSeesRecordsThatTheHeaderLeavesOut() {
-        ByteBuffer batch =
-                Forgery.copy(SampleBatch.compressible(CompressionCodec.NONE).encode());
-        batch.putInt(BatchLayout.COUNT, 19).putInt(BatchLayout.LAST_OFFSET_DELTA, 18);
-
-        assertRefused(deep(Forgery.sealed(batch)), ErrorCode.CORRUPT_BATCH, "left behind the last record");
-    }
-
-    @Test
-    void aDeepCheckSeesAWrongHighestTimestamp() {
-        ByteBuffer batch =
-                Forgery.copy(SampleBatch.compressible(CompressionCodec.NONE).encode());
-        batch.putLong(BatchLayout.MAX_TIMESTAMP, 1_800_000_000_000L);
-
-        assertRefused(deep(Forgery.sealed(batch)), ErrorCode.CORRUPT_BATCH, "1800000000000");
+        assertRefused(check(Forgery.sealed(more)), ErrorCode.INVALID_RECORD, "record 20 of 21");
+        assertRefused(check(Forgery.sealed(fewer)), ErrorCode.INVALID_RECORD, "left behind the last record");
     }
 
     @ParameterizedTest
     @CsvSource({
         // length, attributes, timestamp delta, offset delta, key length, value length, headers: zig-zag, so 12 is 6
-        "'14, 0, 0, 0, 1, 1, 0',        length 7 at byte 1",
+        "'14, 0, 0, 0, 1, 1, 0',        its length is 7",
         "'1, 0, 0, 0, 1, 1, 0',         length -1 is negative",
         "'-128, -128, -128, -128, 16, 0, 0', more than 32 bits",
-        "'12, 0, 0, 2, 1, 1, 0',        offset delta 1",
-        "'12, 0, 0, 1, 1, 1, 0',        offset delta -1",
         "'12, 0, 0, 0, 3, 1, 0',        length -2",
         "'12, 0, 0, 0, 1, 8, 0',        length 4",
         "'12, 0, 0, 0, 1, 1, 1',        -1 headers",
         "'12, 0, 0, 0, 1, 1, 2',        1 headers",
         "'16, 0, 0, 0, 1, 1, 2, 1, 1',  header 0 has no key",
         "'16, 0, 0, 0, 1, 1, 2, 2, 1',  a field begins at byte 9",
-        "'14, 0, 0, 0, 1, 1, 0, 9',     1 bytes are left behind its last field",
-        "'10, 0, 0, 0, 1, 1, 0',        a field begins at byte 6",
-        "'12, 0, 0, 0, 1, 1, 0, 12',    1 bytes are left behind the last record",
+        "'14, 0, 0, 0, 1, 1, 0, 9',     its fields have 6 bytes",
+        "'10, 0, 0, 0, 1, 1, 0',        its length is 5",
+        "'12, 0, 0, 0, 1, 1, 0, 12',    bytes are left behind the last record",
     })
     void aRecordWhoseFieldsDoNotAddUpIsRefused(String fields, String message) {
-        assertRefused(deep(batchOfOne(fields)), ErrorCode.CORRUPT_BATCH, message);
+        assertRefused(check(batchOfOne(fields)), ErrorCode.INVALID_RECORD, message);
     }
 
     @Test
-    void twoRecordsAtOneOffsetAreRefused() {
-        byte[] records = {12, 0, 0, 2, 1, 1, 0, 12, 0, 0, 2, 1, 1, 0};
+    void recordsAtOneOffsetAreNumberedAgainUnlessTheyStayCompressed() {
+        byte[] records = {12, 0, 0, 0, 1, 1, 0, 12, 0, 0, 0, 1, 1, 0};
+        BoundedOutput gzip = new BoundedOutput(0, LIMIT);
+        Compression.of(CompressionCodec.GZIP).compress(records, 0, records.length, gzip);
+        ByteBuffer compressed = Forgery.batch(CompressionCodec.GZIP, 2, Arrays.copyOf(gzip.array(), gzip.size()));
 
-        assertRefused(
-                deep(Forgery.batch(CompressionCodec.NONE, 2, records)), ErrorCode.CORRUPT_BATCH, "offset delta 1");
+        assertThat(stored(Forgery.batch(CompressionCodec.NONE, 2, records), RULES)
+                        .records(LIMIT))
+                .extracting(Record::offset)
+                .containsExactly(0L, 1L);
+        assertRefused(check(compressed), ErrorCode.INVALID_RECORD, "offset delta 0");
     }
 
     @Test
     void aRecordOfNothingIsTaken() {
-        assertThat(deep(batchOfOne("12, 0, 0, 0, 1, 1, 0"))).isEmpty();
+        assertThat(check(batchOfOne("12, 0, 0, 0, 1, 1, 0"))).isEmpty();
     }
 
     @Test
@@ -216,27 +223,28 @@ class RecordBatchValidatorTest {
         assertThat(odd.count()).isLessThan(odd.offsets());
 
         for (ByteBuffer copy : List.of(batch.withLogAppendTime(7), odd.buffer(), EmptyBatch.spanning(5, 9, 1))) {
-            assertThat(RecordBatchValidator.checkCopy(copy)).isEmpty();
-            assertThat(RecordBatchValidator.checkCopy(RecordBatch.of(copy).writtenBy(3, (short) 0, 7)))
+            assertThat(checkCopy(copy)).isEmpty();
+            assertThat(checkCopy(RecordBatch.of(copy).writtenBy(3, (short) 0, 7)))
                     .isEmpty();
         }
     }
 
     @ParameterizedTest
     @CsvSource({
-        "-1, 19, are -1 by its header",
-        "0, 19, are 0 by its header",
+        "-1, 19, -1 records do not fit",
+        "0, 19, left behind the last record",
         "19, 19, left behind the last record",
         "21, 19, 21 records do not fit into 20 offsets",
         "1, 2147483647, offsets",
         "0, -1, 0 offsets",
     })
     void aCopyWhoseCountIsNotThatOfItsRecordsIsRefused(int count, int lastOffsetDelta, String message) {
-        ByteBuffer batch =
-                Forgery.copy(SampleBatch.compressible(CompressionCodec.NONE).encode());
-        batch.putInt(BatchLayout.COUNT, count).putInt(BatchLayout.LAST_OFFSET_DELTA, lastOffsetDelta);
+        for (CompressionCodec codec : CompressionCodec.values()) {
+            ByteBuffer batch = sample(codec).putInt(BatchLayout.COUNT, count);
+            batch.putInt(BatchLayout.LAST_OFFSET_DELTA, lastOffsetDelta);
 
-        assertRefused(RecordBatchValidator.checkCopy(Forgery.sealed(batch)), ErrorCode.CORRUPT_BATCH, message);
+            assertRefused(checkCopy(Forgery.sealed(batch)), ErrorCode.INVALID_RECORD, message);
+        }
     }
 
     private static ByteBuffer batchOfOne(String recordBytes) {
@@ -256,11 +264,21 @@ class RecordBatchValidatorTest {
     }
 
     private static Optional<Refusal> check(ByteBuffer batch) {
-        return RecordBatchValidator.check(batch, LIMIT);
+        return Forgery.refusal(batch, LIMIT);
     }
 
-    private static Optional<Refusal> deep(ByteBuffer batch) {
-        return RecordBatchValidator.check(batch, LIMIT, Depth.ALL_RECORDS, LIMIT);
+    private static Optional<Refusal> checkCopy(ByteBuffer batch) {
+        return RecordBatchValidator.validateCopy(batch).refusal();
+    }
+
+    private static ByteBuffer sample(CompressionCodec codec) {
+        return Forgery.copy(SampleBatch.compressible(codec).encode());
+    }
+
+    private static RecordBatch stored(ByteBuffer batch, BatchRules rules) {
+        Result result = RecordBatchValidator.validate(batch, rules);
+        assertThat(result.refusal()).isEmpty();
+        return RecordBatch.of(((Valid) result).batch());
     }
 
     private static void assertRefused(Optional<Refusal> outcome, ErrorCode code, String message) {

@@ -7,7 +7,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Runs with {@code mvn -P full verify} alone. Every test without it runs with {@code mvn verify}, too.
+ * Runs with {@code mvn -P full verify} alone. Every test without a mark runs with {@code mvn verify}, too.
  *
  * <p>For a class or a method, of JUnit and of jqwik.
  */

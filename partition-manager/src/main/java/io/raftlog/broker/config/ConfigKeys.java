@@ -9,6 +9,7 @@ import static org.apache.kafka.common.config.ConfigDef.Type.INT;
 import static org.apache.kafka.common.config.ConfigDef.Type.LONG;
 import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
 
+import io.raftlog.metadata.TopicRules;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.Sequences;
 import java.util.Set;
@@ -30,12 +31,17 @@ public final class ConfigKeys {
     static final String RAFT_ADVERTISED = "raft.advertised";
     static final String DEFAULT_PARTITIONS = "default.partitions";
     static final String DEFAULT_REPLICATION_FACTOR = "default.replication.factor";
+    public static final String MAX_REPLICAS = "max.replicas";
     static final String SEGMENT_BYTES = "segment.bytes";
     static final String RETENTION_CHECK_INTERVAL_MS = "retention.check.interval.ms";
     static final String COMPACTION_CHECK_INTERVAL_MS = "compaction.check.interval.ms";
     static final String COMPACTION_MAX_BYTES_PER_SECOND = "compaction.max.bytes.per.second";
     static final String SCRUB_INTERVAL_MS = "scrub.interval.ms";
     static final String PRODUCER_ID_EXPIRATION_MS = "producer.id.expiration.ms";
+    static final String PARTITION_MAX_PRODUCERS = "partition.max.producers";
+    static final String TRANSACTIONAL_ID_EXPIRATION_MS = "transactional.id.expiration.ms";
+    static final String TRANSACTIONAL_IDS_MAX_BYTES = "transactional.ids.max.bytes";
+    static final String TRANSACTION_MAX_TIMEOUT_MS = "transaction.max.timeout.ms";
     static final String RAFT_LOG_SEGMENT_BYTES = "raft.log.segment.bytes";
     static final String RAFT_LOG_LAG_BYTES = "raft.log.lag.bytes";
     static final String CHECKPOINT_INTERVAL_MS = "checkpoint.interval.ms";
@@ -48,7 +54,12 @@ public final class ConfigKeys {
     static final String GROUP_MAX_GROUPS = "group.max.groups";
     static final String GROUP_MAX_MEMBERS = "group.max.members";
     static final String GROUP_MAX_OFFSETS = "group.max.offsets";
+    static final String OFFSETS_RETENTION_MINUTES = "offsets.retention.minutes";
     static final String LEADER_BALANCE_INTERVAL_MS = "leader.balance.interval.ms";
+    static final String MAX_CONNECTIONS = "max.connections";
+    static final String MAX_CONNECTIONS_PER_IP = "max.connections.per.ip";
+    static final String CONNECTIONS_MAX_IDLE_MS = "connections.max.idle.ms";
+    static final String SOCKET_REQUEST_MAX_BYTES = "socket.request.max.bytes";
     static final String MAX_IN_FLIGHT_BYTES = "max.in.flight.bytes";
     static final String FETCH_MAX_BYTES = "fetch.max.bytes";
     static final String FETCH_MEMORY_BYTES = "fetch.memory.bytes";
@@ -70,7 +81,7 @@ public final class ConfigKeys {
             "max.in.flight.bytes.per.stream");
 
     /** Those that are defined as internal are for tests and for rare advice. They are not in the reference. */
-    public static final ConfigDef DEFINITIONS = new ConfigDef()
+    public static final ConfigDef DEFINITIONS = GroupConfigKeys.addTo(new ConfigDef()
             .define(
                     CLUSTER_ID,
                     STRING,
@@ -180,7 +191,7 @@ public final class ConfigKeys {
                     DEFAULT_PARTITIONS,
                     INT,
                     6,
-                    between(1, 1000),
+                    between(1, TopicRules.MAX_NEW_PARTITIONS),
                     MEDIUM,
                     "Number of partitions of a new topic, if its creation does not say.")
             .define(
@@ -191,6 +202,14 @@ public final class ConfigKeys {
                     MEDIUM,
                     "Replicas of each partition of a new topic, if its creation does not say: 1, 3 or 5. A write is"
                             + " acknowledged by a majority of them.")
+            .define(
+                    MAX_REPLICAS,
+                    INT,
+                    2_000,
+                    between(1, 50_000),
+                    MEDIUM,
+                    "How many replicas of partitions this node takes; fewer if the limits of its process allow no more."
+                            + " Partitions that no nodes have room for are refused.")
             .define(
                     SEGMENT_BYTES,
                     INT,
@@ -279,9 +298,42 @@ public final class ConfigKeys {
                     between(Sequences.REMEMBERED_FOR.toMillis(), 31_536_000_000L),
                     LOW,
                     "How long a partition remembers the sequence numbers of an idle producer, at least: a batch sent"
-                            + " again within this time is recognised as a duplicate. A partition remembers at most"
-                            + " 16384 producers and refuses others; once it has half of that, idle producers expire after 15 minutes."
+                            + " again within this time is recognised as a duplicate. In a partition with more than"
+                            + " 8192 producers, idle ones expire after 15 minutes. The same on all nodes.")
+            .define(
+                    PARTITION_MAX_PRODUCERS,
+                    INT,
+                    250_000,
+                    between(16_384, 5_000_000),
+                    LOW,
+                    "Most producers that a partition remembers; others are refused until idle ones have expired. The default"
+                            + " allows 277 new producers a second. Each takes about 250 bytes of heap, on the leader twice that. The"
+                            + " same on all nodes.")
+            .define(
+                    TRANSACTIONAL_ID_EXPIRATION_MS,
+                    INT,
+                    604_800_000,
+                    between(1, Integer.MAX_VALUE),
+                    LOW,
+                    "How long an unused transactional id is remembered. Flink restores a savepoint only while the ids in it are."
                             + " The same on all nodes.")
+            .define(
+                    TRANSACTIONAL_IDS_MAX_BYTES,
+                    LONG,
+                    64L * MIB,
+                    between(MIB, 1024L * MIB),
+                    LOW,
+                    "Heap for transactional ids, about 300 bytes each, on every node. Beyond it unused ids are forgotten early: the"
+                            + " oldest of those that differ only in numbers, as the ids of one Flink job do. The same on all nodes.")
+            .define(
+                    TRANSACTION_MAX_TIMEOUT_MS,
+                    INT,
+                    3_600_000,
+                    between(1, Integer.MAX_VALUE),
+                    MEDIUM,
+                    "Longest timeout that a producer may ask for its transactions. Readers of committed records wait that"
+                            + " long behind the transaction of a producer that has died. The default is what Flink's sink asks"
+                            + " for. The same on all nodes.")
             .define(
                     ELECTION_TIMEOUT_MS,
                     INT,
@@ -308,35 +360,46 @@ public final class ConfigKeys {
                     10_000,
                     between(200, 1_800_000),
                     MEDIUM,
-                    "A consumer group member without a heartbeat for this long is removed, and its partitions go to"
-                            + " others. A member sends ten heartbeats in this time. Slow processing of records does"
-                            + " not stop the heartbeats.")
+                    "A consumer group member of raftlog's client without a heartbeat for this long is removed, and its"
+                            + " partitions go to others. A member sends ten heartbeats in this time. Slow processing"
+                            + " of records does not stop the heartbeats.")
             .define(
                     GROUP_MAX_GROUPS,
                     INT,
-                    10_000,
-                    between(1, 1_000_000),
+                    0,
+                    between(0, 1_000_000),
                     LOW,
-                    "Most consumer groups in the cluster, including those that only have committed offsets. New"
-                            + " groups beyond it are refused; existing ones are not affected. The same on all"
-                            + " nodes: the value of the group coordinator's node counts.")
+                    "Most consumer groups in the cluster, including those that only have committed offsets. 0: one"
+                            + " for each 8 KiB of the node's heap, up to a million. At the limit, groups that are"
+                            + " older than offsets.retention.minutes make room; if there are none, new groups are"
+                            + " refused. The value of the group coordinator's node counts.")
             .define(
                     GROUP_MAX_MEMBERS,
                     INT,
-                    2_000,
+                    100_000,
                     between(1, 1_000_000),
                     LOW,
                     "Most members of a consumer group. The same on all nodes.")
             .define(
                     GROUP_MAX_OFFSETS,
                     INT,
-                    200_000,
-                    between(1, 10_000_000),
+                    0,
+                    between(0, 10_000_000),
                     LOW,
-                    "Most committed offsets in the cluster, one for each partition that a group reads. The first"
-                            + " offset for a further partition is refused; existing ones can still change. All"
-                            + " offsets are in the memory of every founding node, and in each checkpoint of the"
-                            + " metadata. The same on all nodes.")
+                    "Most committed offsets in the cluster, one for each partition that a group reads. 0: one for"
+                            + " each 2 KiB of the node's heap, up to two million. At the limit, groups that are older"
+                            + " than offsets.retention.minutes make room; if there are none, the first offset for a"
+                            + " further partition is refused. All offsets are in the memory of every founding node,"
+                            + " and in each checkpoint of the metadata.")
+            .define(
+                    OFFSETS_RETENTION_MINUTES,
+                    INT,
+                    7 * 24 * 60,
+                    between(1, Integer.MAX_VALUE),
+                    LOW,
+                    "A group without members keeps its offsets at least this long after it was last used. Unlike in"
+                            + " Kafka, it keeps them afterwards too, until another group needs the room"
+                            + " (group.max.groups, group.max.offsets).")
             .defineInternal(
                     LEADER_BALANCE_INTERVAL_MS,
                     INT,
@@ -346,14 +409,44 @@ public final class ConfigKeys {
                     "How often this node checks whether partitions that it leads have another preferred leader."
                             + " After three checks in a row it transfers the leadership.")
             .define(
+                    MAX_CONNECTIONS,
+                    INT,
+                    0,
+                    between(0, Integer.MAX_VALUE),
+                    MEDIUM,
+                    "Most connections of Kafka clients; further ones are closed at once. 0: half of the process' limit of"
+                            + " open files, and at most one for each 16 KiB of heap.")
+            .define(
+                    MAX_CONNECTIONS_PER_IP,
+                    INT,
+                    Integer.MAX_VALUE,
+                    between(1, Integer.MAX_VALUE),
+                    MEDIUM,
+                    "Most connections of Kafka clients from one address. All clients behind a proxy or NAT have the same.")
+            .define(
+                    CONNECTIONS_MAX_IDLE_MS,
+                    LONG,
+                    600_000L,
+                    between(1_000, Long.MAX_VALUE),
+                    LOW,
+                    "After how long without a request the connection of a Kafka client is closed.")
+            .define(
+                    SOCKET_REQUEST_MAX_BYTES,
+                    INT,
+                    32 * MIB,
+                    between(MIB, 1024 * MIB),
+                    LOW,
+                    "Largest request of a Kafka client; a larger one ends its connection. The heap must have room for two"
+                            + " of them beside max.in.flight.bytes.")
+            .define(
                     MAX_IN_FLIGHT_BYTES,
                     LONG,
                     64L * MIB,
                     between(RecordBatch.DEFAULT_MAX_BYTES, 64L * 1024 * MIB),
                     MEDIUM,
-                    "Most bytes of record batches that this node has received and not yet answered, over all"
-                            + " partitions. Beyond it producers get BUSY and try again. Requests of Kafka clients have as"
-                            + " much; beyond it the node reads them later.")
+                    "Most bytes that this node has received and not yet answered, on each of its ports for clients."
+                            + " Beyond it raftlog's producers get BUSY and pause, and requests of Kafka clients are read"
+                            + " later.")
             .define(
                     FETCH_MAX_BYTES,
                     INT,
@@ -377,7 +470,7 @@ public final class ConfigKeys {
                     between(MIB, 64L * 1024 * MIB),
                     LOW,
                     "Most bytes per second of replica files that this node sends to other nodes, all together. Less"
-                            + " leaves more of disk and network to clients.");
+                            + " leaves more of disk and network to clients."));
 
     private ConfigKeys() {}
 }

@@ -4,6 +4,7 @@ import static io.raftlog.broker.config.ConfigSource.broken;
 
 import io.raftlog.broker.group.hosted.GroupSettings;
 import io.raftlog.broker.liveness.LivenessSettings;
+import io.raftlog.broker.transaction.TransactionLimits;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.RaftLogPolicy;
@@ -16,6 +17,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param http for health checks and metrics; empty: none; the port may be 0
  * @param foundingNodes the first members of the metadata group, with the addresses of their Raft ports
+ * @param values the value of every key, set or not, with the type of its definition; for displays
  * @param set the values that were set, by key, each with its source; for displays
  */
 public record NodeConfig(
@@ -43,6 +47,8 @@ public record NodeConfig(
         Upkeep upkeep,
         Timing timing,
         Limits limits,
+        TransactionLimits transactions,
+        Map<String, Object> values,
         Map<String, String> set) {
 
     /**
@@ -64,11 +70,24 @@ public record NodeConfig(
      * @param advertised what clients are told; empty: the bound address
      * @param createsTopics whether a topic is created when a client asks for one that does not exist
      */
-    public record KafkaFront(NodeAddress listen, Optional<NodeAddress> advertised, boolean createsTopics) {}
+    public record KafkaFront(
+            NodeAddress listen,
+            Optional<NodeAddress> advertised,
+            boolean createsTopics,
+            KafkaConnections connections) {}
+
+    /**
+     * Limits of the connections of Kafka clients.
+     *
+     * @param max 0: depends on the limits of the process
+     * @param maxRequestBytes of one request
+     */
+    public record KafkaConnections(int max, int maxPerIp, Duration maxIdle, int maxRequestBytes) {}
 
     public record TopicDefaults(int partitions, int replicationFactor) {}
 
-    public record Storage(int segmentBytes, RaftLogPolicy raftLog) {}
+    /** @param maxReplicas how many replicas of partitions the node takes */
+    public record Storage(int segmentBytes, int maxReplicas, RaftLogPolicy raftLog) {}
 
     /** @param freeMinBytes 0: depends on the size of the disk */
     public record Disk(long freeMinBytes, long ballastBytes) {}
@@ -93,10 +112,16 @@ public record NodeConfig(
      * @param fetchMemoryBytes in all fetch responses that are being sent
      * @param seedBytesPerSecond sent to other nodes for their replicas
      */
-    public record Limits(long inFlightBytes, int fetchBytes, long fetchMemoryBytes, long seedBytesPerSecond) {}
+    public record Limits(
+            long inFlightBytes,
+            int fetchBytes,
+            long fetchMemoryBytes,
+            long seedBytesPerSecond,
+            int producersPerPartition) {}
 
     public NodeConfig {
         foundingNodes = List.copyOf(foundingNodes);
+        values = Collections.unmodifiableMap(new LinkedHashMap<>(values));
         set = Collections.unmodifiableMap(new LinkedHashMap<>(set));
     }
 
@@ -182,6 +207,7 @@ public record NodeConfig(
                             number(ConfigKeys.DEFAULT_PARTITIONS), number(ConfigKeys.DEFAULT_REPLICATION_FACTOR)),
                     new Storage(
                             number(ConfigKeys.SEGMENT_BYTES),
+                            number(ConfigKeys.MAX_REPLICAS),
                             new RaftLogPolicy(
                                     number(ConfigKeys.RAFT_LOG_SEGMENT_BYTES),
                                     Duration.ofMillis(number(ConfigKeys.CHECKPOINT_INTERVAL_MS)),
@@ -197,13 +223,41 @@ public record NodeConfig(
                             Duration.ofMillis(number(ConfigKeys.ELECTION_TIMEOUT_MS)),
                             LivenessSettings.of(Duration.ofMillis(number(ConfigKeys.PEER_SILENCE_MS))),
                             Duration.ofMillis(number(ConfigKeys.LEADER_BALANCE_INTERVAL_MS)),
-                            GroupSettings.of(
-                                    Duration.ofMillis(number(ConfigKeys.GROUP_SESSION_TIMEOUT_MS)),
-                                    number(ConfigKeys.GROUP_MAX_GROUPS),
-                                    number(ConfigKeys.GROUP_MAX_MEMBERS),
-                                    number(ConfigKeys.GROUP_MAX_OFFSETS))),
+                            groups()),
                     limits(),
+                    new TransactionLimits(
+                            Duration.ofMillis(number(ConfigKeys.TRANSACTION_MAX_TIMEOUT_MS)),
+                            Duration.ofMillis(number(ConfigKeys.TRANSACTIONAL_ID_EXPIRATION_MS)),
+                            longNumber(ConfigKeys.TRANSACTIONAL_IDS_MAX_BYTES)),
+                    values,
                     set);
+        }
+
+        private GroupSettings groups() throws NodeStartException {
+            Set<String> kafkaKeys = GroupConfigKeys.DEFINITIONS.names();
+            var groups = GroupSettings.of(
+                    Duration.ofMillis(number(ConfigKeys.GROUP_SESSION_TIMEOUT_MS)),
+                    limitOrByHeap(ConfigKeys.GROUP_MAX_GROUPS, 8 << 10, 1_000_000),
+                    number(ConfigKeys.GROUP_MAX_MEMBERS),
+                    limitOrByHeap(ConfigKeys.GROUP_MAX_OFFSETS, 2 << 10, 2_000_000),
+                    Duration.ofMinutes(number(ConfigKeys.OFFSETS_RETENTION_MINUTES)),
+                    kafkaKeys.stream().collect(Collectors.toMap(key -> key, this::number)));
+            // The defaults fit together, and the check loads Kafka's coordinator, which slows a start.
+            Optional<String> changed =
+                    kafkaKeys.stream().filter(settings::containsKey).findFirst();
+            Optional<String> conflict = changed.flatMap(key -> groups.conflict());
+            if (conflict.isPresent()) {
+                throw broken(
+                        place(changed.get()) + conflict.get(),
+                        "change one of the two; see raftlog config explain " + changed.get());
+            }
+            return groups;
+        }
+
+        private int limitOrByHeap(String key, int heapBytesEach, int max) {
+            return number(key) > 0
+                    ? number(key)
+                    : (int) Math.min(max, Runtime.getRuntime().maxMemory() / heapBytesEach);
         }
 
         private Limits limits() throws NodeStartException {
@@ -220,7 +274,8 @@ public record NodeConfig(
                     longNumber(ConfigKeys.MAX_IN_FLIGHT_BYTES),
                     fetch,
                     memory,
-                    longNumber(ConfigKeys.SEED_MAX_BYTES_PER_SECOND));
+                    longNumber(ConfigKeys.SEED_MAX_BYTES_PER_SECOND),
+                    number(ConfigKeys.PARTITION_MAX_PRODUCERS));
         }
 
         private Path dataDirectory() throws NodeStartException {
@@ -239,7 +294,12 @@ public record NodeConfig(
             return Optional.of(new KafkaFront(
                     listen,
                     addresses.advertised(ConfigKeys.KAFKA_ADVERTISED, ConfigKeys.KAFKA_LISTEN, listen, "Kafka clients"),
-                    (Boolean) value(ConfigKeys.AUTO_CREATE_TOPICS)));
+                    (Boolean) value(ConfigKeys.AUTO_CREATE_TOPICS),
+                    new KafkaConnections(
+                            number(ConfigKeys.MAX_CONNECTIONS),
+                            number(ConfigKeys.MAX_CONNECTIONS_PER_IP),
+                            Duration.ofMillis(longNumber(ConfigKeys.CONNECTIONS_MAX_IDLE_MS)),
+                            number(ConfigKeys.SOCKET_REQUEST_MAX_BYTES))));
         }
 
         private String place(String key) {

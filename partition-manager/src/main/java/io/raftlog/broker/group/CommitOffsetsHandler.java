@@ -13,6 +13,7 @@ import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -35,10 +36,15 @@ public final class CommitOffsetsHandler {
     private static final int MOST_METADATA_CHARACTERS = 4096;
 
     /** @param partition its topic may not exist */
-    public record Asked(PartitionId partition, long offset, int leaderEpoch, String metadata) {}
+    public record Asked(PartitionId partition, long offset, int leaderEpoch, String metadata) {
+        Offset in(RegisteredTopic topic) {
+            return new Offset(partition, topic.name(), offset, leaderEpoch, metadata);
+        }
+    }
 
     /**
      * @param member empty: the caller is not a member
+     * @param copies whether the offsets are restored from a backup: all that a Kafka client can commit is accepted
      * @param transaction that is committed together with the offsets, if all of them are accepted
      */
     public record Request(
@@ -47,6 +53,7 @@ public final class CommitOffsetsHandler {
             Origin origin,
             List<Asked> offsets,
             boolean rewind,
+            boolean copies,
             Optional<TransactionalProducer> transaction) {
         public Request {
             offsets = List.copyOf(offsets);
@@ -88,6 +95,10 @@ public final class CommitOffsetsHandler {
             RegisteredTopic topic = topicOf(asked, image).orElse(null);
             if (topic == null) {
                 refused.put(asked.partition(), unknown(asked, image));
+            } else if (request.copies()
+                    && asked.offset() >= 0
+                    && Names.checkId("metadata", asked.metadata()).isEmpty()) {
+                judged.add(CompletableFuture.completedFuture(Optional.of(asked.in(topic))));
             } else if (asked.offset() < 0 || asked.metadata().length() > MOST_METADATA_CHARACTERS) {
                 refused.put(asked.partition(), invalid(asked, topic));
             } else {
@@ -122,8 +133,7 @@ public final class CommitOffsetsHandler {
                 refused.put(asked.partition(), refusal);
                 return Optional.empty();
             }
-            return Optional.of(
-                    new Offset(asked.partition(), topic.name(), asked.offset(), asked.leaderEpoch(), asked.metadata()));
+            return Optional.of(asked.in(topic));
         });
     }
 

@@ -32,7 +32,7 @@ public final class CoordinatorAccess {
 
     <T> CompletableFuture<Answer<T>> ask(
             String groupId, Function<GroupCoordinator, CompletableFuture<Answer<T>>> question) {
-        Optional<Refusal> refusal = Names.check("group id", groupId);
+        Optional<Refusal> refusal = Names.checkId("group id", groupId);
         return refusal.isPresent() ? CompletableFuture.completedFuture(Answer.refused(refusal.get())) : ask(question);
     }
 

@@ -10,10 +10,12 @@ public record GroupHandlers(
         GroupQueryHandler query,
         GroupLagHandler lag,
         ResetOffsetsHandler reset,
+        GroupConfigsHandler configs,
         TransactionRequestHandler transactions) {
     /** @param pace keeps samples of the groups' progress */
     public static GroupHandlers create(
             CoordinatorAccess access,
+            GroupConfigsHandler.Rules configRules,
             LeaderQueries reads,
             GroupConsumptionRate pace,
             TransactionRequestHandler transactions) {
@@ -24,6 +26,7 @@ public record GroupHandlers(
                 new GroupQueryHandler(access),
                 new GroupLagHandler(access, reads, pace),
                 new ResetOffsetsHandler(access, reads),
+                new GroupConfigsHandler(access, configRules),
                 transactions);
     }
 }

@@ -9,6 +9,7 @@ import io.raftlog.broker.group.GroupOffsets.AllOffsets;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.request.Answer;
 import io.raftlog.broker.request.OffsetPosition;
+import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
@@ -32,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class GroupLagHandler {
+    /** Queries about all groups share the coordinator's bounded queue with heartbeats and commits, and must not fill it. */
+    public static final int MAX_GROUPS_IN_FLIGHT = 500;
+
     /**
      * @param refused why it is not fully known
      * @param committed -1: none
@@ -89,13 +93,9 @@ public final class GroupLagHandler {
             if (answer instanceof Answer.Refused<List<String>> refused) {
                 return CompletableFuture.completedFuture(refused.as());
             }
-            List<CompletableFuture<NamedLag>> lags = ((Answer.Given<List<String>>) answer)
-                    .value().stream()
-                            .map(id -> lag(id).thenApply(lag -> new NamedLag(id, lag)))
-                            .toList();
-            return CompletableFuture.allOf(lags.toArray(CompletableFuture[]::new))
-                    .thenApply(done ->
-                            Answer.of(lags.stream().map(CompletableFuture::join).toList()));
+            List<String> ids = ((Answer.Given<List<String>>) answer).value();
+            return Futures.inBatches(ids, MAX_GROUPS_IN_FLIGHT, id -> lag(id).thenApply(lag -> new NamedLag(id, lag)))
+                    .thenApply(Answer::of);
         });
     }
 

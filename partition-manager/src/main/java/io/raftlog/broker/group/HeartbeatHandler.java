@@ -82,6 +82,10 @@ public final class HeartbeatHandler {
     }
 
     private static Optional<Refusal> check(Heartbeat heartbeat) {
+        if (heartbeat.groupId().isEmpty()) {
+            // As in Kafka: such a group can have offsets, but no members.
+            return Optional.of(new Refusal(ErrorCode.INVALID_NAME, "the group id is empty", "name the group"));
+        }
         if (heartbeat.memberEpoch() < GroupHeartbeats.LEAVE_FOR_A_WHILE) {
             return invalid("member epoch " + heartbeat.memberEpoch() + " is invalid");
         }

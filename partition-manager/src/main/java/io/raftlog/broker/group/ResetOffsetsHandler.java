@@ -13,6 +13,7 @@ import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -127,7 +128,7 @@ public final class ResetOffsetsHandler {
                 return CompletableFuture.completedFuture(Answer.refused(
                         ErrorCode.GROUP_NOT_EMPTY,
                         "group \"" + groupId + "\" has " + group.members().size() + " running members",
-                        "stop them; to see which: raftlog group members " + groupId));
+                        "stop them; to see which: raftlog group members " + Names.shellWord(groupId)));
             }
             return access.ask(groupId, coordinator -> coordinator.offsets(groupId, Optional.empty()))
                     .thenCompose(offsets -> offsets instanceof Answer.Given<AllOffsets> given
@@ -204,7 +205,7 @@ public final class ResetOffsetsHandler {
         }
         if (target instanceof Target.ShiftBy by) {
             long base = from.offset() < 0 ? within.start() : from.offset();
-            return CompletableFuture.completedFuture(Answer.of(base + by.records()));
+            return CompletableFuture.completedFuture(Answer.of(base + Math.min(by.records(), Long.MAX_VALUE - base)));
         }
         if (target instanceof Target.To to) {
             return reads.offset(from.partition(), to.position())

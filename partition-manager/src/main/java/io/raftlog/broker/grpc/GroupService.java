@@ -32,15 +32,20 @@ import io.raftlog.protocol.v1.GetGroupHistoryRequest;
 import io.raftlog.protocol.v1.GetGroupHistoryResponse;
 import io.raftlog.protocol.v1.GetGroupLagRequest;
 import io.raftlog.protocol.v1.GetGroupLagResponse;
+import io.raftlog.protocol.v1.GroupConfigs;
 import io.raftlog.protocol.v1.GroupHeartbeatRequest;
 import io.raftlog.protocol.v1.GroupHeartbeatResponse;
 import io.raftlog.protocol.v1.GroupsGrpc;
+import io.raftlog.protocol.v1.ListGroupConfigsRequest;
+import io.raftlog.protocol.v1.ListGroupConfigsResponse;
 import io.raftlog.protocol.v1.ListGroupsRequest;
 import io.raftlog.protocol.v1.ListGroupsResponse;
 import io.raftlog.protocol.v1.ListedGroup;
 import io.raftlog.protocol.v1.OffsetToCommit;
 import io.raftlog.protocol.v1.ResetOffsetsRequest;
 import io.raftlog.protocol.v1.ResetOffsetsResponse;
+import io.raftlog.protocol.v1.SetGroupConfigsRequest;
+import io.raftlog.protocol.v1.SetGroupConfigsResponse;
 import io.raftlog.protocol.v1.UndoResetRequest;
 import io.raftlog.protocol.v1.UndoResetResponse;
 import java.time.Duration;
@@ -134,6 +139,7 @@ final class GroupService extends GroupsGrpc.GroupsImplBase {
                                         .map(GroupService::toCommit)
                                         .toList(),
                                 request.getRewind(),
+                                request.getCopies(),
                                 request.hasTransaction()
                                         ? Optional.of(TransactionService.producer(request.getTransaction()))
                                         : Optional.empty())),
@@ -221,6 +227,34 @@ final class GroupService extends GroupsGrpc.GroupsImplBase {
                                 .toList())
                         .build(),
                 error -> ListGroupsResponse.newBuilder().setError(error).build());
+    }
+
+    @Override
+    public void listGroupConfigs(ListGroupConfigsRequest request, StreamObserver<ListGroupConfigsResponse> out) {
+        Calls.answer(
+                "listGroupConfigs",
+                out,
+                () -> handlers.configs().list(),
+                image -> ListGroupConfigsResponse.newBuilder()
+                        .addAllGroups(image.groupConfigs().byGroup().entrySet().stream()
+                                .map(group -> GroupConfigs.newBuilder()
+                                        .setGroupId(group.getKey())
+                                        .putAllConfigs(group.getValue())
+                                        .build())
+                                .toList())
+                        .build(),
+                error -> ListGroupConfigsResponse.newBuilder().setError(error).build());
+    }
+
+    @Override
+    public void setGroupConfigs(SetGroupConfigsRequest request, StreamObserver<SetGroupConfigsResponse> out) {
+        Calls.answer(
+                "setGroupConfigs",
+                out,
+                () -> handlers.configs()
+                        .set(request.getGroup().getGroupId(), request.getGroup().getConfigsMap()),
+                image -> SetGroupConfigsResponse.getDefaultInstance(),
+                error -> SetGroupConfigsResponse.newBuilder().setError(error).build());
     }
 
     @Override

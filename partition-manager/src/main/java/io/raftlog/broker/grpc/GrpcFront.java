@@ -32,7 +32,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class GrpcFront implements AutoCloseable {
     /** Well above the largest batch: a slightly larger one gets an error that names it, not a broken stream. */
-    private static final int MAX_REQUEST_BYTES = 2 * RecordBatch.MAX_BYTES;
+    private static final int MAX_REQUEST_BYTES = RecordBatch.MAX_BYTES + (4 << 20);
 
     /** raftlog's clients send a few hundred bytes of headers. */
     private static final int MAX_METADATA_BYTES = 8 * 1024;
@@ -123,7 +123,10 @@ public final class GrpcFront implements AutoCloseable {
             EventLoopGroup network,
             CallLimits limits) {
         return NettyServerBuilder.forAddress(new InetSocketAddress(listen.host(), listen.port()))
-                .channelFactory(() -> new BoundedAcceptor(MAX_CONNECTIONS, MAX_CONNECTIONS_OF_ONE_ADDRESS))
+                .channelFactory(() -> new BoundedAcceptor(
+                        MAX_CONNECTIONS,
+                        MAX_CONNECTIONS_OF_ONE_ADDRESS,
+                        "let the threads of a program share one client"))
                 .bossEventLoopGroup(network)
                 .workerEventLoopGroup(network)
                 .executor(executor)

@@ -49,7 +49,6 @@ public final class GrpcLeaderQueries implements LeaderQueries, AutoCloseable {
     private static final Duration ONE_CALL = Duration.ofSeconds(2);
     private static final Duration BETWEEN_ROUNDS = Duration.ofMillis(100);
     private static final int ROUNDS = 10;
-    private static final int MOST_DECOMPRESSED_BYTES = 16 * 1024 * 1024;
 
     private final int self;
     private final Supplier<MetadataImage> metadata;
@@ -155,13 +154,13 @@ public final class GrpcLeaderQueries implements LeaderQueries, AutoCloseable {
 
     private static long timestampAt(ByteBuffer batches, long offset) {
         for (RecordBatch batch : RecordBatches.in(batches)) {
-            for (Record record : batch.records(MOST_DECOMPRESSED_BYTES)) {
+            for (Record record : batch.records(RecordBatch.MAX_UNCOMPRESSED_BYTES)) {
                 if (record.offset() >= offset) {
                     return record.timestamp();
                 }
             }
-            if (batch.count() == 0 && batch.nextOffset() > offset) {
-                // The end of a transaction.
+            if (batch.count() == 0 && batch.nextOffset() > offset && batch.maxTimestamp() >= 0) {
+                // The end of a transaction. What compaction has emptied has no timestamp.
                 return batch.maxTimestamp();
             }
         }

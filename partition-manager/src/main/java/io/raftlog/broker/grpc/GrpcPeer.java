@@ -6,15 +6,19 @@ import io.netty.channel.ConnectTimeoutException;
 import io.raftlog.broker.liveness.PeerLinks.Listener;
 import io.raftlog.broker.liveness.PreVoteRequest;
 import io.raftlog.broker.liveness.PreVoteResponse;
+import io.raftlog.broker.request.MetadataQuorum;
 import io.raftlog.broker.request.RequestTimer;
 import io.raftlog.common.Futures;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.protocol.v1.DescribeQuorumRequest;
+import io.raftlog.protocol.v1.DescribeQuorumResponse;
 import io.raftlog.protocol.v1.Heartbeat;
 import io.raftlog.protocol.v1.PeerGrpc;
 import io.raftlog.protocol.v1.RequestPreVotesResponse;
 import io.raftlog.protocol.v1.WatchRequest;
 import java.net.ConnectException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class GrpcPeer {
     private static final Duration REDIAL = Duration.ofMillis(200);
+    private static final Duration DESCRIBE_TIMEOUT = Duration.ofSeconds(5);
 
     private final int node;
     private final NodeAddress address;
@@ -80,6 +85,14 @@ final class GrpcPeer {
                     }
                 });
         return answer;
+    }
+
+    CompletableFuture<Optional<MetadataQuorum>> describeQuorum() {
+        var call = new UnaryCall<DescribeQuorumResponse>();
+        PeerGrpc.newStub(channel.connecting())
+                .withDeadlineAfter(DESCRIBE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .describeQuorum(DescribeQuorumRequest.getDefaultInstance(), call);
+        return call.answer().thenApply(PeerWire::decode);
     }
 
     void close() {

@@ -3,6 +3,7 @@ package io.raftlog.broker.grpc;
 import io.raftlog.broker.liveness.PeerLinks;
 import io.raftlog.broker.liveness.PreVoteRequest;
 import io.raftlog.broker.liveness.PreVoteResponse;
+import io.raftlog.broker.request.MetadataQuorum;
 import io.raftlog.broker.request.RequestTimer;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
@@ -54,13 +55,19 @@ public final class GrpcPeers implements PeerLinks {
 
     @Override
     public CompletableFuture<PreVoteResponse> requestPreVotes(int node, PreVoteRequest request, Duration within) {
-        GrpcPeer link;
-        synchronized (this) {
-            link = open.get(node);
-        }
+        return link(node).thenCompose(link -> link.requestPreVotes(request, within));
+    }
+
+    /** Empty if that node does not lead the metadata group. Fails if there is no answer in time. */
+    public CompletableFuture<Optional<MetadataQuorum>> describeQuorum(int node) {
+        return link(node).thenCompose(GrpcPeer::describeQuorum);
+    }
+
+    private synchronized CompletableFuture<GrpcPeer> link(int node) {
+        GrpcPeer link = open.get(node);
         return link == null
                 ? CompletableFuture.failedFuture(new IllegalStateException("no connection to node " + node))
-                : link.requestPreVotes(request, within);
+                : CompletableFuture.completedFuture(link);
     }
 
     @Override

@@ -6,8 +6,11 @@ import io.grpc.stub.StreamObserver;
 import io.raftlog.broker.liveness.PeerLinks;
 import io.raftlog.broker.liveness.PreVoteRequest;
 import io.raftlog.broker.liveness.PreVoteResponse;
+import io.raftlog.broker.request.MetadataQuorum;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.v1.DescribeQuorumRequest;
+import io.raftlog.protocol.v1.DescribeQuorumResponse;
 import io.raftlog.protocol.v1.Heartbeat;
 import io.raftlog.protocol.v1.PeerGrpc;
 import io.raftlog.protocol.v1.RequestPreVotesRequest;
@@ -15,6 +18,7 @@ import io.raftlog.protocol.v1.RequestPreVotesResponse;
 import io.raftlog.protocol.v1.WatchRequest;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -42,6 +46,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase implements AutoClos
     private final Identity identity;
     private final Supplier<PeerLinks.Beat> state;
     private final Function<PreVoteRequest, CompletableFuture<PreVoteResponse>> preVotes;
+    private final Supplier<Optional<MetadataQuorum>> quorum;
     private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
     private final ScheduledThreadPoolExecutor beats =
             new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raftlog-heartbeats"));
@@ -49,15 +54,18 @@ public final class PeerService extends PeerGrpc.PeerImplBase implements AutoClos
     /**
      * @param state the content of a heartbeat, with all partitions that this node leads; called for each one, must not
      *     block
+     * @param quorum empty unless this node leads the metadata group
      */
     public PeerService(
             Identity identity,
             Duration beatEvery,
             Supplier<PeerLinks.Beat> state,
-            Function<PreVoteRequest, CompletableFuture<PreVoteResponse>> preVotes) {
+            Function<PreVoteRequest, CompletableFuture<PreVoteResponse>> preVotes,
+            Supplier<Optional<MetadataQuorum>> quorum) {
         this.identity = identity;
         this.state = state;
         this.preVotes = preVotes;
+        this.quorum = quorum;
         beats.scheduleAtFixedRate(this::beatAll, 0, beatEvery.toNanos(), TimeUnit.NANOSECONDS);
     }
 
@@ -146,6 +154,12 @@ public final class PeerService extends PeerGrpc.PeerImplBase implements AutoClos
                                 .asRuntimeException());
                     }
                 });
+    }
+
+    @Override
+    public void describeQuorum(DescribeQuorumRequest request, StreamObserver<DescribeQuorumResponse> out) {
+        out.onNext(quorum.get().map(PeerWire::encode).orElse(DescribeQuorumResponse.getDefaultInstance()));
+        out.onCompleted();
     }
 
     /** Sends no more heartbeats. */

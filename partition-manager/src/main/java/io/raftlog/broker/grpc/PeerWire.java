@@ -4,9 +4,11 @@ import io.raftlog.broker.liveness.PartitionLeaders;
 import io.raftlog.broker.liveness.PeerLinks;
 import io.raftlog.broker.liveness.PreVoteRequest;
 import io.raftlog.broker.liveness.PreVoteResponse;
+import io.raftlog.broker.request.MetadataQuorum;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.v1.DescribeQuorumResponse;
 import io.raftlog.protocol.v1.Heartbeat;
 import io.raftlog.protocol.v1.Leadership;
 import io.raftlog.protocol.v1.PreVote;
@@ -143,5 +145,33 @@ final class PeerWire {
             case PRE_VOTE_HAS_LEADER -> PreVoteResponse.PreVote.HAS_LEADER;
             case PRE_VOTE_NOT_A_VOTER -> PreVoteResponse.PreVote.NOT_A_VOTER;
         };
+    }
+
+    static DescribeQuorumResponse encode(MetadataQuorum quorum) {
+        var response = DescribeQuorumResponse.newBuilder()
+                .setLeaderId(quorum.leaderId())
+                .setTerm(quorum.term())
+                .setHighWatermark(quorum.highWatermark());
+        quorum.replicas()
+                .forEach(replica -> response.addReplicasBuilder()
+                        .setNodeId(replica.nodeId())
+                        .setVoter(replica.voter())
+                        .setLag(replica.lag())
+                        .setSilentMs(replica.silentMs()));
+        return response.build();
+    }
+
+    static Optional<MetadataQuorum> decode(DescribeQuorumResponse response) {
+        if (response.getLeaderId() == 0) {
+            return Optional.empty();
+        }
+        return Optional.of(new MetadataQuorum(
+                response.getLeaderId(),
+                response.getTerm(),
+                response.getHighWatermark(),
+                response.getReplicasList().stream()
+                        .map(replica -> new MetadataQuorum.Replica(
+                                replica.getNodeId(), replica.getVoter(), replica.getLag(), replica.getSilentMs()))
+                        .toList()));
     }
 }

@@ -5,6 +5,7 @@ import io.raftlog.partition.LatestTransaction;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.PartitionCheckpoint.Producer;
 import io.raftlog.partition.RecentBatch;
+import io.raftlog.protocol.Names;
 import io.raftlog.record.Sequences;
 import java.util.List;
 import java.util.Optional;
@@ -34,7 +35,8 @@ final class ActiveProducerRequests {
     void serveIn(KafkaApis apis) {
         apis.<DescribeProducersRequest>serve(
                 ApiKeys.DESCRIBE_PRODUCERS,
-                (context, request) -> CompletableFuture.completedFuture(describe(request.data())));
+                (context, request) ->
+                        CompletableFuture.supplyAsync(() -> describe(request.data()), backend.executor()));
     }
 
     private DescribeProducersResponseData describe(DescribeProducersRequestData request) {
@@ -52,7 +54,9 @@ final class ActiveProducerRequests {
         var response = new PartitionResponse().setPartitionIndex(partition);
         Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, partition);
         Optional<LocalPartition> here = id.flatMap(backend.partitions()::find);
-        if (id.isEmpty()) {
+        if (!Names.isName(topic)) {
+            return response.setErrorCode(Errors.INVALID_TOPIC_EXCEPTION.code());
+        } else if (id.isEmpty()) {
             return response.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
         } else if (here.isEmpty() || here.get().leadingEpoch() == 0) {
             return response.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
@@ -62,13 +66,17 @@ final class ActiveProducerRequests {
                 .toList());
     }
 
-    /** Without the time of its last record, which is not kept. */
     private static ProducerState state(Producer producer) {
-        ProducerState state = new ProducerState().setProducerId(producer.id()).setProducerEpoch(producer.epoch());
+        ProducerState state = new ProducerState()
+                .setProducerId(producer.id())
+                .setProducerEpoch(producer.epoch())
+                .setLastTimestamp(producer.lastTimestamp());
         LatestTransaction transaction = producer.transaction();
         if (transaction != null && transaction.open()) {
             state.setCurrentTxnStartOffset(transaction.firstOffset());
         }
+        // All markers have coordinator epoch 0.
+        state.setCoordinatorEpoch(transaction == null || transaction.open() ? -1 : 0);
         List<RecentBatch> newest = producer.newest();
         if (!newest.isEmpty()) {
             RecentBatch last = newest.get(newest.size() - 1);

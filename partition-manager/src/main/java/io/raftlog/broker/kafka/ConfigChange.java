@@ -1,88 +1,94 @@
 package io.raftlog.broker.kafka;
 
-import io.raftlog.broker.request.Answer;
-import io.raftlog.protocol.ErrorCode;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
-import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client's request for other settings of a topic comes to.
+ * A client's change to the settings of one resource. The constructor throws {@link InvalidRequestException} if a key comes
+ * twice or lacks its value.
  *
  * <p>Immutable.
  *
- * @param unset only keys that are set: to take away another changes nothing
+ * @param replacesAll whether settings that no operation names are deleted, as AlterConfigs does it
  */
-record ConfigChange(Map<String, String> set, Set<String> unset) {
-    /** @param value null where none is needed */
-    record Operation(OpType type, String key, @Nullable String value) {}
+record ConfigChange(List<Operation> operations, boolean replacesAll) {
+    /** @param value null only for {@code DELETE} */
+    record Operation(OpType type, String key, @Nullable String value) {
+        static Operation of(byte type, String key, @Nullable String value) {
+            OpType known = OpType.forId(type);
+            if (known == null) {
+                throw new InvalidRequestException("unknown operation " + type + " for " + key);
+            }
+            return new Operation(known, key, value);
+        }
+    }
 
-    /** What has to be done so that a topic has these settings and no others. */
-    static List<Operation> replacing(Set<String> isSet, Map<String, String> wanted) {
-        List<Operation> operations = new ArrayList<>();
-        wanted.forEach((key, value) -> operations.add(new Operation(OpType.SET, key, value)));
-        isSet.stream()
-                .filter(key -> !wanted.containsKey(key))
-                .forEach(key -> operations.add(new Operation(OpType.DELETE, key, null)));
-        return operations;
+    ConfigChange {
+        operations = List.copyOf(operations);
+        Set<String> keys = new HashSet<>();
+        for (Operation operation : operations) {
+            if (!keys.add(operation.key())) {
+                throw new InvalidRequestException(operation.key() + " is changed twice");
+            } else if (operation.value() == null && operation.type() != OpType.DELETE) {
+                throw new InvalidRequestException(operation.key() + " has no value");
+            }
+        }
+    }
+
+    /** Whether the result depends on what is set now. */
+    boolean isRelative() {
+        return replacesAll
+                || operations.stream()
+                        .anyMatch(
+                                operation -> operation.type() == OpType.APPEND || operation.type() == OpType.SUBTRACT);
     }
 
     /**
-     * @param isSet the keys that are set for the topic
-     * @param effective what holds for it, defaults included
+     * What is set after the change. The values are not validated.
+     *
+     * @param set what is set before it
+     * @throws InvalidConfigurationException if elements are added to or removed from a setting that is no list
      */
-    static Answer<ConfigChange> of(Set<String> isSet, Map<String, String> effective, Collection<Operation> operations) {
-        Map<String, String> set = new HashMap<>();
-        Set<String> unset = new HashSet<>();
-        Set<String> seen = new HashSet<>();
+    Map<String, String> applyTo(Map<String, String> set, ConfigDef definitions) {
+        Map<String, String> after = new HashMap<>(replacesAll ? Map.of() : set);
         for (Operation operation : operations) {
             String key = operation.key();
-            String value = operation.value();
-            if (!seen.add(key)) {
-                return Answer.refused(ErrorCode.INVALID_REQUEST, key + " is changed twice", "say it once");
-            } else if (operation.type() == OpType.DELETE) {
-                if (isSet.contains(key)) {
-                    unset.add(key);
-                }
-            } else if (value == null) {
-                return Answer.refused(ErrorCode.INVALID_REQUEST, key + " has no value", "");
-            } else if (operation.type() == OpType.SET) {
-                set.put(key, value);
-            } else if (key.equals(TopicConfig.CLEANUP_POLICY_CONFIG)) {
-                set.put(key, changed(effective.getOrDefault(key, ""), operation.type(), value));
-            } else {
-                return Answer.refused(
-                        ErrorCode.INVALID_CONFIG, key + " is no list: nothing can be added or taken out", "set it");
+            switch (operation.type()) {
+                case DELETE -> after.remove(key);
+                case SET -> after.put(key, Objects.requireNonNull(operation.value()));
+                case APPEND, SUBTRACT -> after.put(key, changedList(operation, set.get(key), definitions));
             }
         }
-        return Answer.of(new ConfigChange(Map.copyOf(set), Set.copyOf(unset)));
+        return after;
     }
 
-    private static String changed(String list, OpType type, String values) {
-        Set<String> elements = elements(list);
-        if (type == OpType.APPEND) {
-            elements.addAll(elements(values));
-        } else {
-            elements.removeAll(elements(values));
+    private static String changedList(Operation operation, @Nullable String set, ConfigDef definitions) {
+        ConfigDef.ConfigKey key = definitions.configKeys().get(operation.key());
+        if (key == null || key.type != ConfigDef.Type.LIST) {
+            throw new InvalidConfigurationException(
+                    operation.key() + " is not a list, so " + operation.type() + " does not apply (use SET)");
+        }
+        String before = set == null ? ConfigDef.convertToString(key.defaultValue, key.type) : set;
+        List<String> elements = new ArrayList<>(List.of(before.split(",", -1)));
+        elements.removeIf(String::isEmpty);
+        // As in Kafka, elements are compared with their spaces, and trailing commas are dropped.
+        for (String named : Objects.requireNonNull(operation.value()).split(",", 0)) {
+            if (operation.type() == OpType.SUBTRACT) {
+                elements.remove(named);
+            } else if (!elements.contains(named)) {
+                elements.add(named);
+            }
         }
         return String.join(",", elements);
-    }
-
-    private static Set<String> elements(String list) {
-        Set<String> elements = new LinkedHashSet<>();
-        Arrays.stream(list.split(",", -1))
-                .map(String::strip)
-                .filter(element -> !element.isEmpty())
-                .forEach(elements::add);
-        return elements;
     }
 }

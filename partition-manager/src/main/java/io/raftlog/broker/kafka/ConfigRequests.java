@@ -1,26 +1,17 @@
 package io.raftlog.broker.kafka;
 
 import io.raftlog.broker.kafka.ConfigChange.Operation;
-import io.raftlog.broker.request.AlterTopicHandler.TopicChange;
-import io.raftlog.broker.request.Answer;
-import io.raftlog.broker.request.TopicStatus;
-import io.raftlog.broker.storage.LogPolicies;
-import io.raftlog.metadata.MetadataImage;
-import io.raftlog.metadata.RegisteredTopic;
-import io.raftlog.metadata.TopicConfigs;
-import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Refusal;
-import java.util.ArrayList;
-import java.util.HashMap;
+import io.raftlog.broker.kafka.ConfigResources.Setting;
+import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
-import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
@@ -35,218 +26,201 @@ import org.apache.kafka.common.message.ListConfigResourcesResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AlterConfigsRequest;
+import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.DescribeConfigsRequest;
-import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 import org.apache.kafka.common.requests.ListConfigResourcesRequest;
 
 /**
- * Shows the settings of topics and of this node, and changes those of topics. A node's stand in its configuration file.
+ * Lists, shows and changes settings. Each type of resource has its {@link ConfigResources}.
  *
  * <p>Thread-safe.
  */
 final class ConfigRequests {
-    private static final Map<String, ConfigDef.ConfigKey> TOPIC_KEYS =
-            TopicConfigs.definitions().configKeys();
+    private final Map<ConfigResource.Type, ConfigResources> types = new EnumMap<>(ConfigResource.Type.class);
 
-    private final KafkaBackend backend;
-    private final Map<String, String> nodeDefaults;
+    private record Resource(byte type, String name) {}
 
     ConfigRequests(KafkaBackend backend) {
-        this.backend = backend;
-        this.nodeDefaults = LogPolicies.nodeDefaults(backend.config());
+        types.put(ConfigResource.Type.TOPIC, new TopicSettings(backend));
+        types.put(ConfigResource.Type.BROKER, new BrokerSettings(backend));
+        types.put(ConfigResource.Type.BROKER_LOGGER, new LoggerSettings(backend));
+        types.put(ConfigResource.Type.GROUP, new GroupConfigResources(backend));
+        types.put(ConfigResource.Type.CLIENT_METRICS, new ClientMetricsSettings());
     }
 
     void serveIn(KafkaApis apis) {
         apis.<DescribeConfigsRequest>serve(ApiKeys.DESCRIBE_CONFIGS, (context, request) -> describe(request.data()));
-        apis.<ListConfigResourcesRequest>serve(
-                ApiKeys.LIST_CONFIG_RESOURCES,
-                (context, request) -> CompletableFuture.completedFuture(resources(request)));
+        apis.<ListConfigResourcesRequest>serve(ApiKeys.LIST_CONFIG_RESOURCES, (context, request) -> list(request));
         apis.<IncrementalAlterConfigsRequest>serve(
                 ApiKeys.INCREMENTAL_ALTER_CONFIGS, (context, request) -> alter(request.data()));
         apis.<AlterConfigsRequest>serve(ApiKeys.ALTER_CONFIGS, (context, request) -> replace(request.data()));
     }
 
-    /** What has settings, of the kinds that are asked for, or of all. */
-    private ListConfigResourcesResponseData resources(ListConfigResourcesRequest request) {
-        MetadataImage image = backend.metadata().image();
-        Map<ConfigResource.Type, List<String>> all = Map.of(
-                ConfigResource.Type.TOPIC, List.copyOf(image.topics().keySet()),
-                ConfigResource.Type.BROKER,
-                        image.nodes().keySet().stream().map(String::valueOf).toList());
-        // Version 0 asks for clients' metrics alone.
-        List<Byte> kinds = request.version() == 0
-                ? List.of(ConfigResource.Type.CLIENT_METRICS.id())
-                : request.data().resourceTypes();
-        return new ListConfigResourcesResponseData()
-                .setConfigResources(all.entrySet().stream()
-                        .filter(kind ->
-                                kinds.isEmpty() || kinds.contains(kind.getKey().id()))
-                        .flatMap(kind -> kind.getValue().stream()
-                                .map(name -> new ListConfigResourcesResponseData.ConfigResource()
-                                        .setResourceType(kind.getKey().id())
-                                        .setResourceName(name)))
+    private ConfigResources ofType(byte type) {
+        ConfigResources resources = types.get(ConfigResource.Type.forId(type));
+        if (resources == null) {
+            throw new InvalidRequestException("unknown resource type " + type);
+        }
+        return resources;
+    }
+
+    private CompletableFuture<ListConfigResourcesResponseData> list(ListConfigResourcesRequest request) {
+        Set<Byte> supported = request.supportedResourceTypes();
+        List<Byte> asked = request.data().resourceTypes();
+        if (!supported.containsAll(asked)) {
+            return CompletableFuture.completedFuture(
+                    new ListConfigResourcesResponseData().setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
+        }
+        return ApiResults.attempt(
+                () -> ApiResults.all((asked.isEmpty() ? supported : Set.copyOf(asked))
+                                .stream()
+                                        .sorted(Comparator.reverseOrder())
+                                        .map(this::list)
+                                        .toList())
+                        .thenApply(lists -> new ListConfigResourcesResponseData()
+                                .setConfigResources(
+                                        lists.stream().flatMap(List::stream).toList())),
+                error -> new ListConfigResourcesResponseData()
+                        .setErrorCode(error.error().code()));
+    }
+
+    private CompletableFuture<List<ListConfigResourcesResponseData.ConfigResource>> list(byte type) {
+        return ofType(type)
+                .names()
+                .thenApply(names -> names.stream()
+                        .map(name -> new ListConfigResourcesResponseData.ConfigResource()
+                                .setResourceType(type)
+                                .setResourceName(name))
                         .toList());
     }
 
     private CompletableFuture<DescribeConfigsResponseData> describe(DescribeConfigsRequestData request) {
-        List<String> topics = request.resources().stream()
-                .filter(resource -> resource.resourceType() == ConfigResource.Type.TOPIC.id())
-                .map(DescribeConfigsResource::resourceName)
-                .toList();
-        return backend.imageWith(topics)
-                .thenApply(image -> new DescribeConfigsResponseData()
-                        .setResults(request.resources().stream()
-                                .map(resource -> describe(resource, request, image))
-                                .toList()));
-    }
-
-    private DescribeConfigsResult describe(
-            DescribeConfigsResource asked, DescribeConfigsRequestData request, MetadataImage image) {
-        var result = new DescribeConfigsResult()
-                .setResourceType(asked.resourceType())
-                .setResourceName(asked.resourceName());
-        List<DescribeConfigsResourceResult> all = new ArrayList<>();
-        if (asked.resourceType() == ConfigResource.Type.TOPIC.id()) {
-            Optional<RegisteredTopic> topic = image.topic(asked.resourceName());
-            if (topic.isEmpty()) {
-                return result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
-            }
-            TopicSettings.shown(topic.get(), topic.get().effectiveConfigs(nodeDefaults))
-                    .forEach((key, value) ->
-                            all.add(setting(key, value, TopicSettings.source(topic.get(), key), request)));
-        } else if (isThisNode(asked.resourceType(), asked.resourceName())) {
-            BrokerSettings.of(backend.config())
-                    .forEach((key, value) -> all.add(setting(key, value, ConfigSource.STATIC_BROKER_CONFIG, request)
-                            .setReadOnly(true)));
-        } else if (!hasNone(asked.resourceType(), asked.resourceName())) {
-            return result.setErrorCode(Errors.INVALID_REQUEST.code())
-                    .setErrorMessage("only topics and the node that is asked, " + backend.nodeId() + ", have settings");
+        if (request.resources().stream()
+                .anyMatch(resource ->
+                        ConfigResource.Type.forId(resource.resourceType()) == ConfigResource.Type.UNKNOWN)) {
+            // Kafka refuses the whole request.
+            return CompletableFuture.completedFuture(new DescribeConfigsResponseData()
+                    .setResults(request.resources().stream()
+                            .map(resource -> result(resource)
+                                    .setErrorCode(Errors.INVALID_REQUEST.code())
+                                    .setErrorMessage("the request has an unknown resource type"))
+                            .toList()));
         }
-        if (asked.configurationKeys() != null) {
-            all.removeIf(setting -> !asked.configurationKeys().contains(setting.name()));
-        }
-        return result.setConfigs(all);
+        return ApiResults.all(request.resources().stream()
+                        .map(resource -> describe(resource, request))
+                        .toList())
+                .thenApply(results -> new DescribeConfigsResponseData().setResults(results));
     }
 
-    private boolean isThisNode(byte type, String name) {
-        return type == ConfigResource.Type.BROKER.id() && name.equals(String.valueOf(backend.nodeId()));
+    private CompletableFuture<DescribeConfigsResult> describe(
+            DescribeConfigsResource resource, DescribeConfigsRequestData request) {
+        Set<String> keys = resource.configurationKeys() == null ? Set.of() : Set.copyOf(resource.configurationKeys());
+        return ApiResults.attempt(
+                () -> ofType(resource.resourceType())
+                        .describe(resource.resourceName())
+                        .thenApply(settings -> result(resource)
+                                .setConfigs(settings.stream()
+                                        .filter(setting -> keys.isEmpty() || keys.contains(setting.name()))
+                                        .map(setting -> entry(setting, request))
+                                        .toList())),
+                error -> result(resource).setErrorCode(error.error().code()).setErrorMessage(error.message()));
     }
 
-    /** Kafka has settings for all brokers together, and for a group, which can be changed while they run; here are none. */
-    private static boolean hasNone(byte type, String name) {
-        return (type == ConfigResource.Type.BROKER.id() && name.isEmpty()) || type == ConfigResource.Type.GROUP.id();
+    private static DescribeConfigsResult result(DescribeConfigsResource resource) {
+        return new DescribeConfigsResult()
+                .setResourceType(resource.resourceType())
+                .setResourceName(resource.resourceName());
     }
 
-    private static DescribeConfigsResourceResult setting(
-            String key, String value, ConfigSource source, DescribeConfigsRequestData request) {
-        var setting = new DescribeConfigsResourceResult()
-                .setName(key)
-                .setValue(value)
-                .setConfigSource(source.id())
-                .setConfigType(ConfigType.STRING.id());
-        ConfigDef.ConfigKey known = source == ConfigSource.STATIC_BROKER_CONFIG ? null : TOPIC_KEYS.get(key);
-        if (known != null) {
-            setting.setConfigType(ConfigType.valueOf(known.type.name()).id());
-            if (request.includeDocumentation()) {
-                setting.setDocumentation(known.documentation);
-            }
+    private static DescribeConfigsResourceResult entry(Setting setting, DescribeConfigsRequestData request) {
+        ConfigType type = setting.type() == null
+                ? ConfigType.UNKNOWN
+                : ConfigType.valueOf(setting.type().name());
+        var entry = new DescribeConfigsResourceResult()
+                .setName(setting.name())
+                .setValue(setting.value())
+                .setConfigSource(setting.source().id())
+                .setReadOnly(setting.readOnly())
+                .setConfigType(type.id());
+        if (setting.type() != null) {
+            entry.setDocumentation(request.includeDocumentation() ? setting.documentation() : null);
         }
         if (request.includeSynonyms()) {
-            setting.synonyms()
-                    .add(new DescribeConfigsSynonym()
-                            .setName(key)
-                            .setValue(value)
-                            .setSource(source.id()));
+            entry.setSynonyms(setting.synonyms().stream()
+                    .map(synonym -> new DescribeConfigsSynonym()
+                            .setName(synonym.name())
+                            .setValue(synonym.value())
+                            .setSource(synonym.source().id()))
+                    .toList());
         }
-        return setting;
+        return entry;
     }
 
     private CompletableFuture<IncrementalAlterConfigsResponseData> alter(IncrementalAlterConfigsRequestData request) {
-        var response = new IncrementalAlterConfigsResponseData();
-        List<CompletableFuture<?>> altered = new ArrayList<>();
-        for (IncrementalAlterConfigsRequestData.AlterConfigsResource resource : request.resources()) {
-            List<Operation> operations = resource.configs().stream()
-                    .map(config -> new Operation(OpType.forId(config.configOperation()), config.name(), config.value()))
-                    .toList();
-            var result = new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
-                    .setResourceType(resource.resourceType())
-                    .setResourceName(resource.resourceName());
-            response.responses().add(result);
-            altered.add(alter(
-                            resource.resourceType(),
-                            resource.resourceName(),
-                            isSet -> operations,
-                            request.validateOnly())
-                    .thenAccept(refusal -> refusal.ifPresent(
-                            why -> result.setErrorCode(error(why)).setErrorMessage(KafkaErrors.message(why)))));
-        }
-        return CompletableFuture.allOf(altered.toArray(CompletableFuture[]::new))
-                .thenApply(done -> response);
+        Set<Resource> duplicates =
+                Duplicates.of(request.resources(), entry -> new Resource(entry.resourceType(), entry.resourceName()));
+        return ApiResults.all(request.resources().stream()
+                        .map(entry -> alter(
+                                        new Resource(entry.resourceType(), entry.resourceName()),
+                                        duplicates,
+                                        () -> change(entry),
+                                        request.validateOnly())
+                                .thenApply(
+                                        error -> new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
+                                                .setResourceType(entry.resourceType())
+                                                .setResourceName(entry.resourceName())
+                                                .setErrorCode(error.error().code())
+                                                .setErrorMessage(error.message())))
+                        .toList())
+                .thenApply(results -> new IncrementalAlterConfigsResponseData().setResponses(results));
+    }
+
+    private static ConfigChange change(IncrementalAlterConfigsRequestData.AlterConfigsResource entry) {
+        return new ConfigChange(
+                entry.configs().stream()
+                        .map(config -> Operation.of(config.configOperation(), config.name(), config.value()))
+                        .toList(),
+                false);
     }
 
     private CompletableFuture<AlterConfigsResponseData> replace(AlterConfigsRequestData request) {
-        var response = new AlterConfigsResponseData();
-        List<CompletableFuture<?>> altered = new ArrayList<>();
-        for (AlterConfigsRequestData.AlterConfigsResource resource : request.resources()) {
-            Map<String, String> wanted = new HashMap<>();
-            resource.configs().forEach(config -> wanted.put(config.name(), config.value()));
-            var result = new AlterConfigsResponseData.AlterConfigsResourceResponse()
-                    .setResourceType(resource.resourceType())
-                    .setResourceName(resource.resourceName());
-            response.responses().add(result);
-            altered.add(alter(
-                            resource.resourceType(),
-                            resource.resourceName(),
-                            isSet -> ConfigChange.replacing(isSet, wanted),
-                            request.validateOnly())
-                    .thenAccept(refusal -> refusal.ifPresent(
-                            why -> result.setErrorCode(error(why)).setErrorMessage(KafkaErrors.message(why)))));
-        }
-        return CompletableFuture.allOf(altered.toArray(CompletableFuture[]::new))
-                .thenApply(done -> response);
+        Set<Resource> duplicates =
+                Duplicates.of(request.resources(), entry -> new Resource(entry.resourceType(), entry.resourceName()));
+        return ApiResults.all(request.resources().stream()
+                        .map(entry -> alter(
+                                        new Resource(entry.resourceType(), entry.resourceName()),
+                                        duplicates,
+                                        () -> change(entry),
+                                        request.validateOnly())
+                                .thenApply(error -> new AlterConfigsResponseData.AlterConfigsResourceResponse()
+                                        .setResourceType(entry.resourceType())
+                                        .setResourceName(entry.resourceName())
+                                        .setErrorCode(error.error().code())
+                                        .setErrorMessage(error.message())))
+                        .toList())
+                .thenApply(results -> new AlterConfigsResponseData().setResponses(results));
     }
 
-    private static short error(Refusal refusal) {
-        return KafkaErrors.ofController(refusal.code()).code();
+    private static ConfigChange change(AlterConfigsRequestData.AlterConfigsResource entry) {
+        return new ConfigChange(
+                entry.configs().stream()
+                        .map(config -> new Operation(OpType.SET, config.name(), config.value()))
+                        .toList(),
+                true);
     }
 
-    /**
-     * @param operations by the keys that are set
-     * @return why it was refused; empty if it was done
-     */
-    private CompletableFuture<Optional<Refusal>> alter(
-            byte type, String name, Function<Set<String>, List<Operation>> operations, boolean validateOnly) {
-        if (type == ConfigResource.Type.BROKER.id()
-                && operations.apply(Set.of()).stream().allMatch(operation -> operation.type() == OpType.DELETE)) {
-            // Kafka's tools take away limits of brokers after each reassignment, whether there are any or not.
-            return CompletableFuture.completedFuture(Optional.empty());
-        } else if (type != ConfigResource.Type.TOPIC.id()) {
-            return CompletableFuture.completedFuture(Optional.of(new Refusal(
-                    ErrorCode.INVALID_REQUEST,
-                    "only the settings of topics can be changed this way",
-                    "those of a node stand in its configuration file")));
+    private CompletableFuture<ApiError> alter(
+            Resource resource, Set<Resource> duplicates, Supplier<ConfigChange> change, boolean validateOnly) {
+        if (duplicates.contains(resource)) {
+            return CompletableFuture.completedFuture(
+                    new ApiError(Errors.INVALID_REQUEST, "the request names this resource more than once"));
         }
-        return backend.metadata()
-                .topic(name)
-                .thenCompose(found -> {
-                    if (!(found instanceof Answer.Given<RegisteredTopic> topic)) {
-                        return CompletableFuture.completedFuture(((Answer.Refused<RegisteredTopic>) found).as());
-                    }
-                    Set<String> isSet = topic.value().configs().keySet();
-                    Answer<ConfigChange> change = ConfigChange.of(
-                            isSet, topic.value().effectiveConfigs(nodeDefaults), operations.apply(isSet));
-                    if (!(change instanceof Answer.Given<ConfigChange> valid)) {
-                        return CompletableFuture.completedFuture(((Answer.Refused<ConfigChange>) change).as());
-                    }
-                    return backend.handlers()
-                            .alterTopic()
-                            .handle(new TopicChange(
-                                    name, valid.value().set(), valid.value().unset(), 0, false, validateOnly));
-                })
-                .thenApply((Answer<TopicStatus> altered) -> altered instanceof Answer.Refused<TopicStatus> refused
-                        ? Optional.of(refused.refusal())
-                        : Optional.empty());
+        return ApiResults.attempt(
+                () -> ofType(resource.type())
+                        .alter(resource.name(), change.get(), validateOnly)
+                        .thenApply(done -> ApiError.NONE),
+                error -> error);
     }
 }

@@ -4,15 +4,14 @@ import io.raftlog.broker.kafka.KafkaBackend.Leader;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.ElectionType;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
+import org.apache.kafka.common.message.ElectLeadersRequestData.TopicPartitions;
 import org.apache.kafka.common.message.ElectLeadersResponseData;
 import org.apache.kafka.common.message.ElectLeadersResponseData.PartitionResult;
 import org.apache.kafka.common.message.ElectLeadersResponseData.ReplicaElectionResult;
@@ -39,45 +38,48 @@ final class ElectionRequests {
     private record Asked(String topic, int partition) {}
 
     void serveIn(KafkaApis apis) {
-        apis.<ElectLeadersRequest>serve(ApiKeys.ELECT_LEADERS, (context, request) -> elect(request.data()));
+        apis.<ElectLeadersRequest>serve(ApiKeys.ELECT_LEADERS, (context, request) -> elect(request));
     }
 
-    private CompletableFuture<ElectLeadersResponseData> elect(ElectLeadersRequestData request) {
+    private CompletableFuture<ElectLeadersResponseData> elect(ElectLeadersRequest asking) {
+        ElectLeadersRequestData request = asking.data();
+        boolean none =
+                request.topicPartitions() != null && request.topicPartitions().isEmpty();
+        if (!none && Stream.of(ElectionType.values()).noneMatch(type -> type.value == request.electionType())) {
+            return CompletableFuture.completedFuture((ElectLeadersResponseData) asking.getErrorResponse(
+                            new InvalidRequestException("unknown election type " + request.electionType()))
+                    .data());
+        }
         boolean unclean = request.electionType() == ElectionType.UNCLEAN.value;
         long deadline = System.nanoTime()
                 + Duration.ofMillis(Math.max(0, request.timeoutMs())).toNanos();
         MetadataImage image = backend.metadata().image();
-        // Asked for all partitions, Kafka leaves out those where there is nothing to do.
         boolean all = request.topicPartitions() == null;
-        List<Asked> asked = all
+        Stream<TopicPartitions> topics = all
                 ? image.topics().values().stream()
-                        .flatMap(topic -> IntStream.range(0, topic.partitions().size())
-                                .mapToObj(partition -> new Asked(topic.name(), partition)))
-                        .toList()
-                : request.topicPartitions().stream()
-                        .flatMap(topic ->
-                                topic.partitions().stream().map(partition -> new Asked(topic.topic(), partition)))
-                        .toList();
-        List<CompletableFuture<PartitionResult>> elected = asked.stream()
-                .map(partition -> elect(partition, unclean, deadline))
-                .toList();
-        return CompletableFuture.allOf(elected.toArray(CompletableFuture[]::new))
-                .thenApply(done -> {
-                    Map<String, List<PartitionResult>> results = new LinkedHashMap<>();
-                    for (int i = 0; i < asked.size(); i++) {
-                        PartitionResult result = elected.get(i).join();
-                        if (!all || result.errorCode() != Errors.ELECTION_NOT_NEEDED.code()) {
-                            results.computeIfAbsent(asked.get(i).topic(), topic -> new ArrayList<>())
-                                    .add(result);
-                        }
-                    }
-                    return new ElectLeadersResponseData()
-                            .setReplicaElectionResults(results.entrySet().stream()
-                                    .map(topic -> new ReplicaElectionResult()
-                                            .setTopic(topic.getKey())
-                                            .setPartitionResult(topic.getValue()))
-                                    .toList());
-                });
+                        .map(topic -> new TopicPartitions()
+                                .setTopic(topic.name())
+                                .setPartitions(
+                                        IntStream.range(0, topic.partitions().size())
+                                                .boxed()
+                                                .toList()))
+                : request.topicPartitions().stream();
+        return ApiResults.all(topics.map(topic -> elect(topic, all, unclean, deadline))
+                        .toList())
+                .thenApply(results -> new ElectLeadersResponseData().setReplicaElectionResults(results));
+    }
+
+    /** @param all whether the request is for all partitions: then those where there is nothing to do are left out */
+    private CompletableFuture<ReplicaElectionResult> elect(
+            TopicPartitions topic, boolean all, boolean unclean, long deadline) {
+        return ApiResults.all(topic.partitions().stream()
+                        .map(partition -> elect(new Asked(topic.topic(), partition), unclean, deadline))
+                        .toList())
+                .thenApply(results -> new ReplicaElectionResult()
+                        .setTopic(topic.topic())
+                        .setPartitionResult(results.stream()
+                                .filter(result -> !all || result.errorCode() != Errors.ELECTION_NOT_NEEDED.code())
+                                .toList()));
     }
 
     private CompletableFuture<PartitionResult> elect(Asked asked, boolean unclean, long deadline) {

@@ -1,7 +1,6 @@
 package io.raftlog.broker.kafka;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +13,7 @@ import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchMetadata;
+import org.apache.kafka.common.requests.FetchResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 final class FetchSession implements FetchSessions.Begun {
-    /** As the client names it: by id, or in older versions by name. */
-    private record Topic(String name, Uuid id) {}
+    /** A partition as the client names it: its topic by id, or in older versions by name. */
+    private record Key(String topic, Uuid topicId, int partition) {}
 
     /** What the client knows of a partition. */
     private record Told(long highWatermark, long lastStableOffset, long logStartOffset) {}
@@ -42,8 +42,10 @@ final class FetchSession implements FetchSessions.Begun {
 
     private final int id;
     private final boolean byTopicId;
-    private final Map<Topic, Map<Integer, Partition>> topics = new LinkedHashMap<>();
-    private int size;
+    /** In the order in which they are served: if a response has no room for all, the first ones get it. */
+    private final Map<Key, Partition> partitions = new LinkedHashMap<>();
+
+    private boolean incremental;
     private int nextEpoch = FetchMetadata.INITIAL_EPOCH;
 
     /** @param byTopicId whether its requests name topics by id */
@@ -66,52 +68,54 @@ final class FetchSession implements FetchSessions.Begun {
 
     /** Takes the changes that the next request names. */
     synchronized void update(FetchRequestData request) {
+        incremental = nextEpoch != FetchMetadata.INITIAL_EPOCH;
         nextEpoch = FetchMetadata.nextEpoch(nextEpoch);
         for (FetchTopic topic : request.topics()) {
-            Map<Integer, Partition> partitions =
-                    topics.computeIfAbsent(new Topic(topic.topic(), topic.topicId()), none -> new LinkedHashMap<>());
             for (FetchPartition wanted : topic.partitions()) {
-                partitions.computeIfAbsent(wanted.partition(), none -> new Partition(wanted)).wanted = wanted;
+                Key key = new Key(topic.topic(), topic.topicId(), wanted.partition());
+                partitions.computeIfAbsent(key, none -> new Partition(wanted)).wanted = wanted;
             }
         }
-        for (ForgottenTopic topic : request.forgottenTopicsData()) {
-            topic.partitions().forEach(partitionsOf(topic.topic(), topic.topicId())::remove);
+        if (incremental) {
+            for (ForgottenTopic topic : request.forgottenTopicsData()) {
+                topic.partitions().forEach(index -> partitions.remove(new Key(topic.topic(), topic.topicId(), index)));
+            }
         }
-        topics.values().removeIf(Map::isEmpty);
-        size = topics.values().stream().mapToInt(Map::size).sum();
-    }
-
-    private Map<Integer, Partition> partitionsOf(String topic, Uuid topicId) {
-        return topics.getOrDefault(new Topic(topic, topicId), new HashMap<>());
     }
 
     /** How many partitions it has. */
     synchronized int size() {
-        return size;
+        return partitions.size();
     }
 
-    /** What the client wants by now, as if its last request named all of it. */
+    /** What the client wants by now, as if its last request named all of it. A topic may come several times. */
     synchronized List<FetchTopic> wanted() {
-        List<FetchTopic> wanted = new ArrayList<>(topics.size());
-        topics.forEach((topic, partitions) -> wanted.add(new FetchTopic()
-                .setTopic(topic.name())
-                .setTopicId(topic.id())
-                .setPartitions(partitions.values().stream()
-                        .map(partition -> partition.wanted)
-                        .toList())));
+        List<FetchTopic> wanted = new ArrayList<>();
+        partitions.forEach((key, partition) -> {
+            FetchTopic last = wanted.isEmpty() ? null : wanted.get(wanted.size() - 1);
+            if (last == null
+                    || !last.topic().equals(key.topic())
+                    || !last.topicId().equals(key.topicId())) {
+                last = new FetchTopic().setTopic(key.topic()).setTopicId(key.topicId());
+                wanted.add(last);
+            }
+            last.partitions().add(partition.wanted);
+        });
         return wanted;
     }
 
     /** Removes from an answer what the client knows. From now on it knows the rest, too. */
     synchronized void keepNews(List<FetchableTopicResponse> answer) {
         answer.removeIf(topic -> {
-            Map<Integer, Partition> partitions = partitionsOf(topic.topic(), topic.topicId());
-            topic.partitions().removeIf(data -> !isNews(partitions.get(data.partitionIndex()), data));
+            topic.partitions()
+                    .removeIf(data -> !tell(new Key(topic.topic(), topic.topicId(), data.partitionIndex()), data));
             return topic.partitions().isEmpty();
         });
     }
 
-    private static boolean isNews(@Nullable Partition partition, PartitionData data) {
+    /** @return whether it is new to the client */
+    private boolean tell(Key key, PartitionData data) {
+        Partition partition = partitions.get(key);
         if (partition == null) {
             return false; // Forgotten by a request that did not wait for this answer.
         }
@@ -120,6 +124,12 @@ final class FetchSession implements FetchSessions.Begun {
                 : null;
         boolean known = now != null && now.equals(partition.told);
         partition.told = now;
-        return !known || data.records().sizeInBytes() > 0;
+        boolean hasRecords = data.records().sizeInBytes() > 0;
+        if (hasRecords && incremental) {
+            // It goes to the end, so that the others get their turn.
+            partitions.remove(key);
+            partitions.put(key, partition);
+        }
+        return !known || hasRecords || FetchResponse.isDivergingEpoch(data);
     }
 }

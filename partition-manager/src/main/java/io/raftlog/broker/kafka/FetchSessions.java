@@ -71,9 +71,13 @@ final class FetchSessions {
             remove(earlier.session());
         }
         session.update(request);
-        if (asked.epoch() != FetchMetadata.FINAL_EPOCH && session.size() > 0 && makeRoom(session.size())) {
+        if (!asked.isFull() && session.size() == 0) {
+            // A session without partitions ends. What the request names is served without one.
+            session = new FetchSession(newId(), byTopicId);
+            session.update(request);
+        } else if (asked.epoch() != FetchMetadata.FINAL_EPOCH && makeRoom(weight(session))) {
             kept.put(session.id(), new Kept(session, nanoTime.getAsLong()));
-            partitions += session.size();
+            partitions += weight(session);
         }
         return session;
     }
@@ -91,7 +95,12 @@ final class FetchSessions {
 
     private void remove(FetchSession session) {
         kept.remove(session.id());
-        partitions -= session.size();
+        partitions -= weight(session);
+    }
+
+    /** A session without partitions takes memory, too. */
+    private static int weight(FetchSession session) {
+        return Math.max(1, session.size());
     }
 
     /** Ends sessions that have not been used for long, if that helps. */

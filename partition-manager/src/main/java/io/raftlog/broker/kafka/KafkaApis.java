@@ -1,8 +1,7 @@
 package io.raftlog.broker.kafka;
 
+import io.raftlog.broker.request.AppendOrder;
 import io.raftlog.broker.request.NodeMeter;
-import io.raftlog.metadata.MetadataCommand.ChangeTransactions;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
@@ -14,14 +13,15 @@ import java.util.function.Function;
 import java.util.function.IntSupplier;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
-import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
-import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.ApiVersionsRequest;
+import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.UpdateFeaturesRequest;
 
 /**
  * The requests that are served, and who answers each. All versions are served that Kafka 4.3 serves.
@@ -29,20 +29,29 @@ import org.apache.kafka.common.requests.RequestHeader;
  * <p>Filled before the first request comes, thread-safe from then on.
  */
 final class KafkaApis {
-    /** A client's request. */
-    record Asked(RequestContext context, AbstractRequest request) {
+    /**
+     * A client's request.
+     *
+     * @param order the same for all requests of a connection
+     */
+    record Asked(RequestContext context, AbstractRequest request, AppendOrder order) {
         ApiKeys api() {
             return context.header.apiKey();
+        }
+
+        /**
+         * Whether it may begin before an earlier request of its connection is answered. Partitions append batches in the
+         * order in which they get them; but those of a transaction may first wait for it, and others would overtake them.
+         */
+        boolean mayOverlap(Asked earlier) {
+            return request instanceof ProduceRequest next
+                    && earlier.request instanceof ProduceRequest previous
+                    && Objects.equals(next.transactionalId(), previous.transactionalId());
         }
     }
 
     private final Map<ApiKeys, Function<List<Asked>, List<CompletableFuture<Reply>>>> handlers =
             new EnumMap<>(ApiKeys.class);
-
-    /** How clients end transactions. In the second version each one has an epoch of its own (KIP-890). */
-    private static final String TRANSACTION_VERSION = "transaction.version";
-
-    private static final short NEWEST_TRANSACTION_VERSION = 2;
 
     private final NodeMeter meter;
     private final IntSupplier clusterLevel;
@@ -54,7 +63,14 @@ final class KafkaApis {
     KafkaApis(NodeMeter meter, IntSupplier clusterLevel) {
         this.meter = meter;
         this.clusterLevel = clusterLevel;
-        serve(ApiKeys.API_VERSIONS, (context, request) -> CompletableFuture.completedFuture(versions(context.header)));
+        serve(
+                ApiKeys.API_VERSIONS,
+                (context, request) ->
+                        CompletableFuture.completedFuture(versions(context.header, (ApiVersionsRequest) request)));
+        this.<UpdateFeaturesRequest>serve(
+                ApiKeys.UPDATE_FEATURES,
+                (context, request) ->
+                        CompletableFuture.completedFuture(new Features(clusterLevel.getAsInt()).update(request)));
     }
 
     /** @param handler answers with a message of the request's kind */
@@ -80,13 +96,8 @@ final class KafkaApis {
      *
      * @param handler gets those that were read together, in their order, and returns a reply for each
      */
-    @SuppressWarnings("unchecked") // As above.
-    <R extends AbstractRequest> void serveTogether(
-            ApiKeys api, Function<List<R>, List<CompletableFuture<Reply>>> handler) {
-        handlers.put(
-                api,
-                requests -> handler.apply(
-                        requests.stream().map(asked -> (R) asked.request()).toList()));
+    void serveTogether(ApiKeys api, Function<List<Asked>, List<CompletableFuture<Reply>>> handler) {
+        handlers.put(api, handler);
     }
 
     /** For what is asked of all brokers of Kafka and does not exist here: its clients know the error and go on. */
@@ -108,23 +119,11 @@ final class KafkaApis {
     /**
      * Begins requests of one client in their order.
      *
+     * @param requests at least one, all of the same kind
      * @return a reply for each
      */
     List<CompletableFuture<Reply>> handle(List<Asked> requests) {
-        List<CompletableFuture<Reply>> replies = new ArrayList<>(requests.size());
-        while (replies.size() < requests.size()) {
-            List<Asked> rest = requests.subList(replies.size(), requests.size());
-            ApiKeys api = rest.get(0).api();
-            int others = 1;
-            while (others < rest.size() && rest.get(others).api() == api) {
-                others++;
-            }
-            replies.addAll(handle(api, rest.subList(0, others)));
-        }
-        return replies;
-    }
-
-    private List<CompletableFuture<Reply>> handle(ApiKeys api, List<Asked> requests) {
+        ApiKeys api = requests.get(0).api();
         try {
             List<CompletableFuture<Reply>> replies =
                     Objects.requireNonNull(handlers.get(api)).apply(requests);
@@ -140,33 +139,21 @@ final class KafkaApis {
     }
 
     /** A client that asks in a version of the future is told so in version 0, with what there is (KIP-511). */
-    private ApiVersionsResponseData versions(RequestHeader header) {
+    private ApiVersionsResponseData versions(RequestHeader header, ApiVersionsRequest request) {
         var response = new ApiVersionsResponseData();
         if (!header.isApiVersionSupported()) {
             response.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
+        } else if (!request.isValid()) {
+            return response.setErrorCode(Errors.INVALID_REQUEST.code());
         }
         for (ApiKeys api : handlers.keySet()) {
             response.apiKeys()
                     .add(new ApiVersion()
                             .setApiKey(api.id)
                             .setMinVersion(firstVersion(api))
-                            .setMaxVersion(api.latestVersion()));
+                            .setMaxVersion(api.latestVersion(false)));
         }
-        response.supportedFeatures()
-                .add(new SupportedFeatureKey()
-                        .setName(TRANSACTION_VERSION)
-                        .setMinVersion((short) 1)
-                        .setMaxVersion(NEWEST_TRANSACTION_VERSION));
-        int level = clusterLevel.getAsInt();
-        if (level >= ChangeTransactions.FIRST_LEVEL) {
-            response.finalizedFeatures()
-                    .add(new FinalizedFeatureKey()
-                            .setName(TRANSACTION_VERSION)
-                            .setMinVersionLevel(NEWEST_TRANSACTION_VERSION)
-                            .setMaxVersionLevel(NEWEST_TRANSACTION_VERSION));
-        }
-        // Clients believe what comes with a higher number.
-        return response.setFinalizedFeaturesEpoch(level);
+        return new Features(clusterLevel.getAsInt()).addTo(response);
     }
 
     /** librdkafka compresses only for brokers that name version 0 of Produce, although none serves it (KAFKA-18659). */

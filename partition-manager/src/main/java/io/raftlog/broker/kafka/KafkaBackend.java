@@ -45,6 +45,8 @@ public record KafkaBackend(
         RequestTimer timer,
         Executor executor,
         TransactionHandlers transactions) {
+    static final int NO_LEADER_EPOCH = -1;
+
     /** Who leads a partition, as far as this node knows. */
     record Leader(int nodeId, int epoch) {}
 
@@ -102,10 +104,14 @@ public record KafkaBackend(
         return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
     }
 
+    static UUID uuid(Uuid id) {
+        return new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits());
+    }
+
     /** By name where there is one, by id otherwise: newer versions of most requests have only the id. */
     Optional<RegisteredTopic> topic(@Nullable String name, Uuid id) {
         return name == null || name.isEmpty()
-                ? metadata.image().topic(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits()))
+                ? metadata.image().topic(uuid(id))
                 : metadata.image().topic(name);
     }
 
@@ -116,6 +122,30 @@ public record KafkaBackend(
                 .map(topic -> topic.partitionId(partition));
     }
 
+    /** The error for a partition that {@link #partition} does not find. */
+    Errors unknown(Uuid topicId, boolean byTopicId) {
+        return byTopicId && topic(null, topicId).isEmpty()
+                ? Errors.UNKNOWN_TOPIC_ID
+                : Errors.UNKNOWN_TOPIC_OR_PARTITION;
+    }
+
+    /** The epoch in which this node leads the partition; 0 if it does not. */
+    int leadingEpoch(PartitionId id) {
+        return partitions.find(id).map(LocalPartition::leadingEpoch).orElse(0);
+    }
+
+    /**
+     * Compares the leader epoch that a client knows with that of this node (KIP-320). There is no error if the client names
+     * none, or if this node does not lead: the handler then refuses, and the client looks for the leader.
+     */
+    Errors checkLeaderEpoch(PartitionId id, int currentLeaderEpoch) {
+        int leading = currentLeaderEpoch == NO_LEADER_EPOCH ? 0 : leadingEpoch(id);
+        if (leading == 0 || leading == currentLeaderEpoch) {
+            return Errors.NONE;
+        }
+        return currentLeaderEpoch < leading ? Errors.FENCED_LEADER_EPOCH : Errors.UNKNOWN_LEADER_EPOCH;
+    }
+
     Layout layout(RegisteredTopic topic, int partition) {
         List<Integer> replicas = topic.partitions().get(partition).replicas();
         return new Layout(
@@ -124,7 +154,7 @@ public record KafkaBackend(
                 leader(topic.partitionId(partition)));
     }
 
-    /** Empty while there is none, or while it is suspected: nobody should be sent there. */
+    /** Empty while there is none, or while it is suspected or known not to be ready: nobody should be sent there. */
     Optional<Leader> leader(PartitionId id) {
         Optional<Leader> told = liveness.leaders().find(id).map(other -> new Leader(other.nodeId(), other.epoch()));
         Optional<Leader> here = partitions
@@ -134,7 +164,24 @@ public record KafkaBackend(
                 .map(status -> new Leader(status.leaderId(), status.leaderEpoch()));
         return told.filter(other -> here.isEmpty() || other.epoch() > here.get().epoch())
                 .or(() -> here)
-                .filter(leader -> !liveness.suspects(leader.nodeId()));
+                .filter(leader -> !liveness.suspects(leader.nodeId()))
+                .filter(leader -> leader.nodeId() != nodeId() || !isBecomingLeader(id));
+    }
+
+    /** Whether this node was elected as the partition's leader, and refuses records until its first entry is applied. */
+    private boolean isBecomingLeader(PartitionId id) {
+        return partitions
+                .find(id)
+                .flatMap(LocalPartition::status)
+                .filter(status -> status.leaderId() == nodeId() && !status.writable())
+                .isPresent();
+    }
+
+    /** The nodes that serve Kafka clients and are not suspected, by id. */
+    List<Broker> brokers() {
+        return metadata.image().nodes().keySet().stream()
+                .flatMap(node -> broker(node).stream())
+                .toList();
     }
 
     /** Empty if the node is suspected, or does not serve Kafka clients. */

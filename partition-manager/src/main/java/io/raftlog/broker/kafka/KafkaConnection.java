@@ -4,16 +4,19 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.raftlog.broker.kafka.KafkaApis.Asked;
 import io.raftlog.broker.kafka.RequestFrames.Frame;
+import io.raftlog.broker.request.AppendOrder;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
-import java.util.Queue;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
@@ -25,35 +28,46 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's connection. Requests are begun in the order in which they come, and answered in that order, whichever is
- * ready first: Kafka's clients rely on both. While too much waits for an answer, or for the client to read, nothing more is
- * taken from the socket.
+ * A client's connection. Its requests take effect, and are answered, in the order in which they came, as Kafka's protocol
+ * promises: a request begins when those before it are answered, also if one of them is a long poll. Only produce requests
+ * overlap, see {@link Asked#mayOverlap}.
+ *
+ * <p>Nothing is refused for lack of room. The socket is not read while a request waits for its turn or too much is in flight,
+ * and TCP slows the client down.
  *
  * <p>Confined to the connection's event loop.
  */
 final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
-    private static final int MOST_UNANSWERED = 100;
-    private static final long MOST_UNANSWERED_BYTES = 16 << 20;
-    private static final Duration LOOK_EVERY = Duration.ofSeconds(10);
-    /** Kafka's {@code connections.max.idle.ms}. */
-    private static final Duration MAX_IDLE = Duration.ofMinutes(10);
+    private static final int MAX_UNANSWERED = 100;
+    private static final long MAX_UNANSWERED_BYTES = 16 << 20;
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
     /** A request must have arrived after so much reading: one that never ends would keep its memory for ever. */
     private static final Duration MAX_ARRIVAL = Duration.ofMinutes(1);
 
-    private record Unanswered(Asked asked, Frame frame, CompletableFuture<Reply> reply) {
+    private record Received(Asked asked, Frame frame) {
         int bytes() {
             return frame.bytes().capacity();
         }
     }
 
+    private record InFlight(Received request, CompletableFuture<Reply> reply) {}
+
     private final KafkaApis apis;
     private final ClientFaults faults;
     private final RequestFrames frames;
-    /** Read from the socket and not begun: produce requests that came together become one entry of the Raft log. */
-    private final List<Unanswered> read = new ArrayList<>();
+    private final Duration maxIdle;
+    /** Read from the socket and not begun. Produce requests that begin together can share an entry of the Raft log. */
+    private final Deque<Received> queued = new ArrayDeque<>();
+    /** Begun and not answered. */
+    private final Deque<InFlight> inFlight = new ArrayDeque<>();
 
-    private final Queue<Unanswered> unanswered = new ArrayDeque<>();
+    private final AppendOrder order = new AppendOrder();
+    private boolean tickScheduled;
+    /** Whether the client has ever sent a request before it had the answer to the one before. */
+    private boolean pipelines;
+
+    /** Of the requests that are queued or in flight. */
     private long unansweredBytes;
     /** Answers that the client has not taken completely. */
     private int beingSent;
@@ -62,19 +76,23 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     /** How long the request that is arriving has been read. */
     private Duration arriving = Duration.ZERO;
 
-    KafkaConnection(KafkaApis apis, ClientFaults faults, RequestFrames frames) {
+    KafkaConnection(KafkaApis apis, ClientFaults faults, RequestFrames frames, Duration maxIdle) {
         this.apis = apis;
         this.faults = faults;
         this.frames = frames;
+        this.maxIdle = maxIdle;
     }
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
         lastSignNanos = nanoTime(context);
-        var look = context.executor()
+        var check = context.executor()
                 .scheduleAtFixedRate(
-                        () -> endIfSilent(context), LOOK_EVERY.toNanos(), LOOK_EVERY.toNanos(), TimeUnit.NANOSECONDS);
-        context.channel().closeFuture().addListener(closed -> look.cancel(false));
+                        () -> endIfSilent(context),
+                        CHECK_INTERVAL.toNanos(),
+                        CHECK_INTERVAL.toNanos(),
+                        TimeUnit.NANOSECONDS);
+        context.channel().closeFuture().addListener(closed -> check.cancel(false));
         context.fireChannelActive();
     }
 
@@ -83,13 +101,13 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     }
 
     private void endIfSilent(ChannelHandlerContext context) {
-        long idle = nanoTime(context) - lastSignNanos;
-        if (idle > MAX_IDLE.toNanos() && (unanswered.isEmpty() || beingSent > 0)) {
+        Duration idle = Duration.ofNanos(nanoTime(context) - lastSignNanos);
+        if (idle.compareTo(maxIdle) > 0 && (inFlight.isEmpty() || beingSent > 0)) {
             context.close();
         } else if (!frames.isWithinRequest()) {
             arriving = Duration.ZERO;
         } else if (context.channel().config().isAutoRead()) {
-            arriving = arriving.plus(LOOK_EVERY);
+            arriving = arriving.plus(CHECK_INTERVAL);
             if (arriving.compareTo(MAX_ARRIVAL) > 0) {
                 end(context, "has not finished a request within", MAX_ARRIVAL.toSeconds() + " s");
             }
@@ -100,10 +118,10 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     protected void channelRead0(ChannelHandlerContext context, Frame frame) {
         lastSignNanos = nanoTime(context);
         arriving = Duration.ZERO;
-        if (!parse(context, frame)) {
+        if (!context.channel().isActive() || !parse(context, frame)) {
             frame.memory().giveBack();
         }
-        readOn(context);
+        updateAutoRead(context);
     }
 
     /** @return false if the client's connection was ended instead */
@@ -127,8 +145,9 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             end(context, "sent a request that cannot be read:", header.apiKey() + ", " + e.getMessage());
             return false;
         }
-        Unanswered next = new Unanswered(new Asked(asked, request), frame, new CompletableFuture<>());
-        read.add(next);
+        Received next = new Received(new Asked(asked, request, order), frame);
+        pipelines |= !queued.isEmpty() || !inFlight.isEmpty();
+        queued.add(next);
         unansweredBytes += next.bytes();
         return true;
     }
@@ -136,29 +155,61 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     /** Also after a wait for memory. */
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
-        if (!read.isEmpty()) {
-            begin(context);
-        }
-        readOn(context);
+        advance(context);
         context.fireChannelReadComplete();
     }
 
-    private void begin(ChannelHandlerContext context) {
-        List<Unanswered> begun = List.copyOf(read);
-        read.clear();
-        unanswered.addAll(begun);
-        List<CompletableFuture<Reply>> handled =
-                apis.handle(begun.stream().map(Unanswered::asked).toList());
-        for (int i = 0; i < begun.size(); i++) {
-            connect(handled.get(i), begun.get(i));
-            begun.get(i).reply().whenComplete((reply, failure) -> {
-                if (context.executor().inEventLoop()) {
-                    answer(context);
-                } else {
-                    context.executor().execute(() -> answer(context));
-                }
-            });
+    /** Sends the answers that are ready, and begins the requests whose turn it is. */
+    private void advance(ChannelHandlerContext context) {
+        boolean sent = answer(context);
+        while (context.channel().isActive() && begin(context)) {
+            sent |= answer(context);
         }
+        if (sent) {
+            context.flush();
+        }
+        updateAutoRead(context);
+        expireFences(context);
+    }
+
+    private void expireFences(ChannelHandlerContext context) {
+        pipelines |= frames.isWithinRequest() && order.hasFences();
+        if (!pipelines && inFlight.isEmpty()) {
+            order.liftFences();
+        } else if (!tickScheduled && order.hasFences() && context.channel().isActive()) {
+            tickScheduled = true;
+            context.executor().schedule(() -> tick(context), AppendOrder.TICK.toNanos(), TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void tick(ChannelHandlerContext context) {
+        tickScheduled = false;
+        order.tick(context.channel().config().isAutoRead() && !frames.isWithinRequest());
+        expireFences(context);
+    }
+
+    /** @return whether any request was begun */
+    private boolean begin(ChannelHandlerContext context) {
+        List<Received> begun = new ArrayList<>();
+        Received previous = inFlight.isEmpty() ? null : inFlight.getLast().request();
+        while (!queued.isEmpty()
+                && (previous == null || queued.getFirst().asked().mayOverlap(previous.asked()))) {
+            previous = queued.remove();
+            begun.add(previous);
+        }
+        if (begun.isEmpty()) {
+            return false;
+        }
+        List<CompletableFuture<Reply>> replies =
+                apis.handle(begun.stream().map(Received::asked).toList());
+        for (int i = 0; i < begun.size(); i++) {
+            CompletableFuture<Reply> reply = replies.get(i);
+            inFlight.add(new InFlight(begun.get(i), reply));
+            if (!reply.isDone()) {
+                reply.whenCompleteAsync((done, failure) -> advance(context), context.executor());
+            }
+        }
+        return true;
     }
 
     private static RequestContext contextOf(ChannelHandlerContext context, RequestHeader header) {
@@ -174,56 +225,47 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
                 false);
     }
 
-    private static void connect(CompletableFuture<Reply> handled, Unanswered begun) {
-        // Cancelled when the client goes: the handler's own future must hear of that.
-        CompletableFuture<Reply> answered = begun.reply();
-        handled.whenComplete((done, failure) -> {
-            Reply told = done;
-            if (failure != null && !answered.isCancelled()) {
-                RequestContext asked = begun.asked().context();
-                LOG.error("a {} request of client {} failed", asked.header.apiKey(), asked.clientId(), failure);
-                told = failed(begun.asked().request());
-            }
-            if (told != null && !answered.complete(told)) {
-                told.done().run();
-            }
-        });
-        answered.whenComplete((done, failure) -> {
-            if (answered.isCancelled()) {
-                handled.cancel(false);
-            }
-        });
+    private static Reply failed(Asked asked, Throwable failure) {
+        if (!(failure instanceof CancellationException)) {
+            LOG.error(
+                    "a {} request of client {} failed",
+                    asked.api(),
+                    asked.context().clientId(),
+                    failure);
+        }
+        var response = asked.request().getErrorResponse(Errors.UNKNOWN_SERVER_ERROR.exception());
+        return response == null ? Reply.CLOSE : Reply.of(response.data());
     }
 
-    private static Reply failed(AbstractRequest request) {
-        var response = request.getErrorResponse(Errors.UNKNOWN_SERVER_ERROR.exception());
-        return response == null ? Reply.NONE : Reply.of(response.data());
-    }
-
-    /** Sends what is ready, as long as the client reads. */
-    private void answer(ChannelHandlerContext context) {
+    /**
+     * Writes the answers that are ready, as long as the client reads.
+     *
+     * @return whether there is anything to flush
+     */
+    private boolean answer(ChannelHandlerContext context) {
         boolean sent = false;
-        while (!unanswered.isEmpty()
-                && unanswered.peek().reply().isDone()
+        while (!inFlight.isEmpty()
+                && inFlight.getFirst().reply().isDone()
                 && context.channel().isWritable()) {
-            Unanswered next = unanswered.remove();
-            unansweredBytes -= next.bytes();
-            next.frame().memory().giveBack();
-            if (next.reply().isCancelled()) {
-                return; // The client has gone.
-            }
-            sent |= send(context, next.asked().context(), next.reply().join());
+            InFlight next = inFlight.remove();
+            unansweredBytes -= next.request().bytes();
+            sent |= send(context, next.request().asked().context(), finish(next).join());
         }
-        if (sent) {
-            context.flush();
-        }
-        readOn(context);
+        return sent;
+    }
+
+    /** The reply, or one that tells of the handler's failure. Releases the request's memory once there is one. */
+    private static CompletableFuture<Reply> finish(InFlight one) {
+        return one.reply().handle((reply, failure) -> {
+            one.request().frame().memory().giveBack();
+            return failure == null ? reply : failed(one.request().asked(), failure);
+        });
     }
 
     private boolean send(ChannelHandlerContext context, RequestContext asked, Reply reply) {
         ApiMessage message = reply.message();
         if (reply.closes()) {
-            context.close();
+            context.flush().close();
         }
         if (message == null) {
             reply.done().run();
@@ -256,32 +298,49 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         return true;
     }
 
-    private void readOn(ChannelHandlerContext context) {
-        boolean room = !frames.isWaiting()
-                && read.size() + unanswered.size() < MOST_UNANSWERED
-                && unansweredBytes < MOST_UNANSWERED_BYTES;
+    private void updateAutoRead(ChannelHandlerContext context) {
+        boolean room = !frames.isWaiting() && hasRoom();
         if (context.channel().config().isAutoRead() != room) {
             context.channel().config().setAutoRead(room);
         }
     }
 
+    /**
+     * A connection is read beside a single request, so that a client that leaves during a long poll is noticed. While memory
+     * is scarce it is not: producers of a busy partition would otherwise take what all other clients need.
+     */
+    private boolean hasRoom() {
+        int unanswered = queued.size() + inFlight.size();
+        if (unanswered == 0) {
+            return true;
+        }
+        Asked oldest =
+                (inFlight.isEmpty() ? queued.getFirst() : inFlight.getFirst().request()).asked();
+        return unanswered < MAX_UNANSWERED
+                && unansweredBytes < MAX_UNANSWERED_BYTES
+                && !frames.isMemoryScarce()
+                && (unanswered == 1
+                        || queued.stream().allMatch(next -> next.asked().mayOverlap(oldest)));
+    }
+
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext context) {
-        answer(context);
+        advance(context);
         context.fireChannelWritabilityChanged();
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        read.forEach(next -> next.frame().memory().giveBack());
-        read.clear();
-        while (!unanswered.isEmpty()) {
-            Unanswered next = unanswered.remove();
-            next.frame().memory().giveBack();
-            CompletableFuture<Reply> reply = next.reply();
-            if (!reply.cancel(false)) {
-                reply.thenAccept(ready -> ready.done().run());
+        queued.forEach(request -> request.frame().memory().giveBack());
+        queued.clear();
+        while (!inFlight.isEmpty()) {
+            InFlight next = inFlight.remove();
+            // Batches stay in their partition's queue. If their memory were released now, clients that connect again
+            // and again could fill the heap.
+            if (next.request().asked().api() != ApiKeys.PRODUCE) {
+                next.reply().cancel(false);
             }
+            finish(next).thenAccept(reply -> reply.done().run());
         }
         context.fireChannelInactive();
     }

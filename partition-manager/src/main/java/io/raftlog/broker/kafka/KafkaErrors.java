@@ -1,6 +1,7 @@
 package io.raftlog.broker.kafka;
 
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -9,6 +10,8 @@ import org.apache.kafka.common.protocol.Errors;
  * coordinator, or tell the application.
  */
 final class KafkaErrors {
+    private static final int MAX_MESSAGE_CHARS = 4_000;
+
     private KafkaErrors() {}
 
     /** For what Kafka's controller does: clients look for another one until it is done. */
@@ -16,9 +19,22 @@ final class KafkaErrors {
         return code == ErrorCode.NOT_READY ? Errors.NOT_CONTROLLER : of(code);
     }
 
+    /** For a name that no topic has. */
+    static Errors ofMissingTopic(String name) {
+        return Names.isName(name) ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.INVALID_TOPIC_EXCEPTION;
+    }
+
     /** What Kafka's tools print. */
     static String message(Refusal refusal) {
-        return refusal.message() + (refusal.hint().isEmpty() ? "" : " (" + refusal.hint() + ")");
+        return abbreviate(refusal.message() + (refusal.hint().isEmpty() ? "" : " (" + refusal.hint() + ")"));
+    }
+
+    /** A message may quote a caller's value, and must still fit into a string of the protocol. Its middle is left out. */
+    static String abbreviate(String message) {
+        int half = MAX_MESSAGE_CHARS / 2;
+        return message.length() <= MAX_MESSAGE_CHARS
+                ? message
+                : message.substring(0, half) + "..." + message.substring(message.length() - half);
     }
 
     static Errors of(ErrorCode code) {
@@ -46,11 +62,13 @@ final class KafkaErrors {
             case INVALID_TIMESTAMP -> Errors.INVALID_TIMESTAMP;
             case UNSUPPORTED_BATCH, INVALID_RECORD -> Errors.INVALID_RECORD;
             case RECORD_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
-            case OUT_OF_ORDER_SEQUENCE -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
+            // Clients take DUPLICATE_SEQUENCE_NUMBER for success, and Kafka never sends it.
+            case OUT_OF_ORDER_SEQUENCE, DUPLICATE_TOO_OLD -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
             case UNKNOWN_PRODUCER -> Errors.UNKNOWN_PRODUCER_ID;
             case STALE_PRODUCER_EPOCH -> Errors.INVALID_PRODUCER_EPOCH;
-            case DUPLICATE_TOO_OLD -> Errors.DUPLICATE_SEQUENCE_NUMBER;
+
             case INVALID_TRANSACTION_STATE -> Errors.INVALID_TXN_STATE;
+            case WRONG_TRANSACTIONAL_ID -> Errors.INVALID_PRODUCER_ID_MAPPING;
             case TRANSACTION_ENDING -> Errors.CONCURRENT_TRANSACTIONS;
             case STORAGE_FULL, STORAGE_FAILED -> Errors.KAFKA_STORAGE_ERROR;
             case UNKNOWN_GROUP -> Errors.GROUP_ID_NOT_FOUND;

@@ -8,7 +8,9 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftlog.broker.config.NodeConfig.KafkaConnections;
 import io.raftlog.broker.network.BoundedAcceptor;
+import io.raftlog.broker.space.OpenFileLimit;
 import io.raftlog.model.NodeAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -21,11 +23,9 @@ import java.util.concurrent.TimeUnit;
  * <p>Thread-safe.
  */
 public final class KafkaFront implements AutoCloseable {
-    private static final int MAX_CONNECTIONS = 2_000;
-    private static final int MAX_CONNECTIONS_OF_ONE_ADDRESS = 1_000;
     private static final int BACKLOG = 1_024;
-    /** Several of the largest batches, and more topics than a cluster has. */
-    private static final int MAX_REQUEST_BYTES = 32 << 20;
+    /** Several times what an idle connection takes. */
+    private static final long HEAP_PER_CONNECTION = 16 << 10;
 
     private final Channel server;
     private final NodeAddress listen;
@@ -46,22 +46,29 @@ public final class KafkaFront implements AutoCloseable {
     public static KafkaFront start(NodeAddress listen, InstantSource clock, KafkaBackend backend) throws IOException {
         KafkaApis apis = new KafkaApis(
                 backend.handlers().meter(), () -> backend.metadata().image().level());
-        LeaderSearch search = new LeaderSearch(backend);
-        new MetadataRequests(backend, search).serveIn(apis);
+        new MetadataRequests(backend).serveIn(apis);
         new TransactionRequests(backend, clock).serveIn(apis);
         new TransactionListRequests(backend, clock).serveIn(apis);
         new ProduceRequests(backend).serveIn(apis);
         new FetchRequests(backend).serveIn(apis);
         new OffsetRequests(backend).serveIn(apis);
-        new GroupRequests(backend).serveIn(apis);
-        new TopicRequests(backend, search).serveIn(apis);
+        var topics = new TopicRequests(backend);
+        topics.serveIn(apis);
+        new GroupRequests(backend, topics).serveIn(apis);
+        new TopicDeletionRequests(backend).serveIn(apis);
         new TopicPartitionsRequests(backend).serveIn(apis);
         new ConfigRequests(backend).serveIn(apis);
         new LogRequests(backend).serveIn(apis);
         new ReassignmentRequests(backend).serveIn(apis);
         new ElectionRequests(backend).serveIn(apis);
         new ActiveProducerRequests(backend).serveIn(apis);
+        new QuorumRequests(backend, clock).serveIn(apis);
         AbsentFeatures.serveIn(apis);
+        KafkaConnections limits = backend.config().kafka().orElseThrow().connections();
+        int maxConnections = limits.max() > 0
+                ? limits.max()
+                : defaultMaxConnections(
+                        OpenFileLimit.now().most(), Runtime.getRuntime().maxMemory());
         ClientFaults faults = new ClientFaults();
         RequestMemory memory = new RequestMemory(backend.config().limits().inFlightBytes());
         EventLoopGroup network = new MultiThreadIoEventLoopGroup(
@@ -69,14 +76,19 @@ public final class KafkaFront implements AutoCloseable {
         try {
             Channel server = new ServerBootstrap()
                     .group(network)
-                    .channelFactory(() -> new BoundedAcceptor(MAX_CONNECTIONS, MAX_CONNECTIONS_OF_ONE_ADDRESS))
+                    .channelFactory(() -> new BoundedAcceptor(
+                            maxConnections,
+                            limits.maxPerIp(),
+                            "raise max.connections or max.connections.per.ip, or the limit of open files"))
                     .option(ChannelOption.SO_BACKLOG, BACKLOG)
                     .childOption(ChannelOption.TCP_NODELAY, true)
                     .childHandler(new ChannelInitializer<>() {
                         @Override
                         protected void initChannel(Channel connection) {
-                            RequestFrames frames = new RequestFrames(memory, MAX_REQUEST_BYTES);
-                            connection.pipeline().addLast(frames, new KafkaConnection(apis, faults, frames));
+                            RequestFrames frames = new RequestFrames(memory, limits.maxRequestBytes());
+                            connection
+                                    .pipeline()
+                                    .addLast(frames, new KafkaConnection(apis, faults, frames, limits.maxIdle()));
                         }
                     })
                     .bind(new InetSocketAddress(listen.host(), listen.port()))
@@ -87,6 +99,11 @@ public final class KafkaFront implements AutoCloseable {
             network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
             throw e instanceof IOException io ? io : new IOException("cannot serve Kafka clients", e);
         }
+    }
+
+    /** The other half of the files is for replicas and the other ports. */
+    static int defaultMaxConnections(long maxOpenFiles, long maxHeapBytes) {
+        return (int) Math.min(Integer.MAX_VALUE, Math.min(maxOpenFiles / 2, maxHeapBytes / HEAP_PER_CONNECTION));
     }
 
     /** With the port that was bound if any was asked for. */

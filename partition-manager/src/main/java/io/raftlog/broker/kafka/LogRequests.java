@@ -11,7 +11,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
 import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData.AlterReplicaLogDir;
@@ -26,7 +28,6 @@ import org.apache.kafka.common.message.DeleteRecordsResponseData;
 import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPartitionResult;
 import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsTopicResult;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
-import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsPartition;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
@@ -64,17 +65,22 @@ final class LogRequests {
     private CompletableFuture<DeleteRecordsResponseData> trim(DeleteRecordsRequestData request) {
         var response = new DeleteRecordsResponseData();
         List<CompletableFuture<?>> trimmed = new ArrayList<>();
-        for (DeleteRecordsTopic topic : request.topics()) {
-            var partitions = new DeleteRecordsTopicResult().setName(topic.name());
-            response.topics().add(partitions);
-            for (DeleteRecordsPartition partition : topic.partitions()) {
-                var result = new DeleteRecordsPartitionResult()
-                        .setPartitionIndex(partition.partitionIndex())
-                        .setLowWatermark(DeleteRecordsResponse.INVALID_LOW_WATERMARK);
-                partitions.partitions().add(result);
-                trimmed.add(trim(topic.name(), partition, result));
-            }
-        }
+        RequestedPartitions.byTopic(
+                        request.topics(),
+                        DeleteRecordsTopic::name,
+                        DeleteRecordsTopic::partitions,
+                        DeleteRecordsPartition::partitionIndex)
+                .forEach((topic, partitions) -> {
+                    var results = new DeleteRecordsTopicResult().setName(topic);
+                    response.topics().add(results);
+                    for (DeleteRecordsPartition partition : partitions.values()) {
+                        var result = new DeleteRecordsPartitionResult()
+                                .setPartitionIndex(partition.partitionIndex())
+                                .setLowWatermark(DeleteRecordsResponse.INVALID_LOW_WATERMARK);
+                        results.partitions().add(result);
+                        trimmed.add(trim(topic, partition, result));
+                    }
+                });
         return CompletableFuture.allOf(trimmed.toArray(CompletableFuture[]::new))
                 .thenApply(done -> response);
     }
@@ -82,8 +88,9 @@ final class LogRequests {
     private CompletableFuture<?> trim(
             String topic, DeleteRecordsPartition partition, DeleteRecordsPartitionResult result) {
         Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, partition.partitionIndex());
-        if (id.isEmpty()) {
-            result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+        Errors invalid = id.map(known -> check(known, partition.offset())).orElse(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        if (invalid != Errors.NONE) {
+            result.setErrorCode(invalid.code());
             return CompletableFuture.completedFuture(null);
         }
         long before = partition.offset() == DeleteRecordsRequest.HIGH_WATERMARK
@@ -96,6 +103,21 @@ final class LogRequests {
                 result.setErrorCode(KafkaErrors.of(refused.refusal().code()).code());
             }
         });
+    }
+
+    /** Kafka's rules. Those of {@code raftlog topic trim} allow a compacted topic, since a restore needs that. */
+    private Errors check(PartitionId id, long offset) {
+        if (backend.leadingEpoch(id) == 0) {
+            return Errors.NOT_LEADER_OR_FOLLOWER;
+        }
+        if (backend.metadata()
+                .image()
+                .topic(id.topicId())
+                .filter(RegisteredTopic::isOnlyCompacted)
+                .isPresent()) {
+            return Errors.POLICY_VIOLATION;
+        }
+        return offset < DeleteRecordsRequest.HIGH_WATERMARK ? Errors.OFFSET_OUT_OF_RANGE : Errors.NONE;
     }
 
     /** 0 where there is no replica: the request is refused there anyway. */
@@ -111,12 +133,14 @@ final class LogRequests {
         Path directory = backend.config().dataDirectory();
         var result = new DescribeLogDirsResult().setLogDir(directory.toString());
         for (RegisteredTopic topic : backend.metadata().image().topics().values()) {
-            DescribableLogDirTopic asked =
-                    request.topics() == null ? null : request.topics().find(topic.name());
+            Set<Integer> asked = request.topics() == null
+                    ? null
+                    : request.topics().findAll(topic.name()).stream()
+                            .flatMap(entry -> entry.partitions().stream())
+                            .collect(Collectors.toSet());
             List<DescribeLogDirsPartition> partitions = new ArrayList<>();
             for (int partition = 0; partition < topic.partitions().size(); partition++) {
-                if (request.topics() == null
-                        || (asked != null && asked.partitions().contains(partition))) {
+                if (asked == null || asked.contains(partition)) {
                     size(topic.partitionId(partition)).ifPresent(partitions::add);
                 }
             }
@@ -137,14 +161,14 @@ final class LogRequests {
     private AlterReplicaLogDirsResponseData placed(AlterReplicaLogDirsRequestData request) {
         var response = new AlterReplicaLogDirsResponseData();
         for (AlterReplicaLogDir directory : request.dirs()) {
-            boolean known = Path.of(directory.path())
-                    .toAbsolutePath()
-                    .equals(backend.config().dataDirectory().toAbsolutePath());
+            boolean known =
+                    directory.path().equals(backend.config().dataDirectory().toString());
             for (AlterReplicaLogDirTopic topic : directory.topics()) {
                 response.results()
                         .add(new AlterReplicaLogDirTopicResult()
                                 .setTopicName(topic.name())
                                 .setPartitions(topic.partitions().stream()
+                                        .distinct()
                                         .map(partition -> new AlterReplicaLogDirPartitionResult()
                                                 .setPartitionIndex(partition)
                                                 .setErrorCode(placed(topic.name(), partition, known)
@@ -152,17 +176,18 @@ final class LogRequests {
                                         .toList()));
             }
         }
+        response.results().removeIf(topic -> topic.partitions().isEmpty());
         return response;
     }
 
     private Errors placed(String topic, int partition, boolean known) {
-        boolean here = backend.partition(topic, Uuid.ZERO_UUID, partition)
-                .flatMap(backend.partitions()::find)
-                .isPresent();
+        Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, partition);
         if (!known) {
             return Errors.LOG_DIR_NOT_FOUND;
+        } else if (id.isEmpty()) {
+            return Errors.UNKNOWN_TOPIC_OR_PARTITION;
         }
-        return here ? Errors.NONE : Errors.REPLICA_NOT_AVAILABLE;
+        return backend.partitions().find(id.get()).isPresent() ? Errors.NONE : Errors.REPLICA_NOT_AVAILABLE;
     }
 
     private Optional<DescribeLogDirsPartition> size(PartitionId id) {

@@ -2,21 +2,23 @@ package io.raftlog.broker.kafka;
 
 import io.raftlog.broker.kafka.KafkaBackend.Broker;
 import io.raftlog.broker.kafka.KafkaBackend.Layout;
-import io.raftlog.broker.request.CreateTopicHandler;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
-import io.raftlog.protocol.Names;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.EndpointType;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
@@ -36,14 +38,16 @@ import org.apache.kafka.common.requests.MetadataRequest;
  */
 final class MetadataRequests {
     private static final Duration PATIENCE = Duration.ofSeconds(1);
-    private static final byte BROKERS = 1;
+    private static final short FIRST_VERSION_WITH_IDS = 12;
 
     private final KafkaBackend backend;
     private final LeaderSearch search;
+    private final AutoTopicCreation creation;
 
-    MetadataRequests(KafkaBackend backend, LeaderSearch search) {
+    MetadataRequests(KafkaBackend backend) {
         this.backend = backend;
-        this.search = search;
+        this.search = new LeaderSearch(backend);
+        this.creation = new AutoTopicCreation(backend);
     }
 
     void serveIn(KafkaApis apis) {
@@ -54,95 +58,115 @@ final class MetadataRequests {
     }
 
     private CompletableFuture<MetadataResponseData> metadata(MetadataRequest request) {
-        List<Asked> asked = request.isAllTopics()
-                ? backend.metadata().image().topics().keySet().stream()
-                        .map(Asked::byName)
-                        .toList()
-                : request.data().topics().stream()
-                        .map(topic -> new Asked(topic.name(), topic.topicId()))
-                        .toList();
-        return known(asked, request.allowAutoTopicCreation() && backend.createsTopics())
-                .thenCompose(image -> request.isAllTopics()
-                        ? CompletableFuture.completedFuture(null)
-                        : search.led(known(asked), PATIENCE))
-                .thenApply(led -> answer(request, asked));
-    }
-
-    /** @param name null if the topic is asked for by its id */
-    private record Asked(@org.jspecify.annotations.Nullable String name, Uuid id) {
-        static Asked byName(String name) {
-            return new Asked(name, Uuid.ZERO_UUID);
+        if (request.isAllTopics()) {
+            return CompletableFuture.completedFuture(answer(
+                    request,
+                    backend.metadata().image().topics().values().stream().map(this::topic)));
         }
-    }
-
-    /** What this node has not heard of is looked up before it is called unknown, and created if clients may do that. */
-    private CompletableFuture<MetadataImage> known(List<Asked> asked, boolean create) {
-        MetadataImage image = backend.metadata().image();
-        if (asked.stream()
-                .allMatch(topic -> backend.topic(topic.name(), topic.id()).isPresent())) {
-            return CompletableFuture.completedFuture(image);
-        }
-        return backend.metadata().caughtUp().exceptionally(failure -> image).thenCompose(fresh -> {
-            CompletableFuture<?>[] created = asked.stream()
-                    .filter(topic -> create
-                            && topic.name() != null
-                            && Names.check("topic", topic.name()).isEmpty()
-                            && fresh.topic(topic.name()).isEmpty())
-                    .map(topic -> backend.handlers()
-                            .createTopic()
-                            .handle(new CreateTopicHandler.NewTopic(
-                                    Objects.requireNonNull(topic.name()), 0, 0, Map.of(), false)))
-                    .toArray(CompletableFuture[]::new);
-            return CompletableFuture.allOf(created).thenApply(done -> fresh);
-        });
-    }
-
-    private List<RegisteredTopic> known(List<Asked> asked) {
-        return asked.stream()
-                .flatMap(topic -> backend.topic(topic.name(), topic.id()).stream())
+        List<Uuid> ids = request.data().topics().stream()
+                .map(MetadataRequestTopic::topicId)
+                .filter(id -> !id.equals(Uuid.ZERO_UUID))
+                .distinct()
                 .toList();
+        List<String> names = request.data().topics().stream()
+                .map(MetadataRequestTopic::name)
+                .distinct()
+                .toList();
+        boolean hasNull = names.stream().anyMatch(Objects::isNull);
+        if (ids.isEmpty() ? hasNull : request.version() < FIRST_VERSION_WITH_IDS) {
+            return CompletableFuture.completedFuture((MetadataResponseData)
+                    request.getErrorResponse(Errors.INVALID_REQUEST.exception()).data());
+        }
+        // Kafka ignores the names in a request that has ids.
+        return ids.isEmpty() ? byName(request, names) : byId(request, ids);
     }
 
-    private MetadataResponseData answer(MetadataRequest request, List<Asked> asked) {
-        var response =
-                new MetadataResponseData().setClusterId(backend.clusterId()).setControllerId(controller());
-        for (Broker broker : brokers()) {
+    private CompletableFuture<MetadataResponseData> byName(MetadataRequest request, List<String> names) {
+        return backend.imageWith(names)
+                .thenCompose(image -> {
+                    if (request.allowAutoTopicCreation() && backend.createsTopics()) {
+                        creation.createMissing(names);
+                    }
+                    return creation.finished(names);
+                })
+                .thenCompose(created -> withLeaders(image -> names.stream().map(image::topic)))
+                .thenApply(image -> answer(
+                        request,
+                        names.stream()
+                                .map(name -> image.topic(name).map(this::topic).orElseGet(() -> unknown(name)))));
+    }
+
+    private CompletableFuture<MetadataResponseData> byId(MetadataRequest request, List<Uuid> ids) {
+        boolean known = ids.stream().allMatch(id -> backend.topic(null, id).isPresent());
+        CompletableFuture<?> lookedUp = known
+                ? CompletableFuture.completedFuture(null)
+                : backend.metadata().freshImage();
+        return lookedUp.thenCompose(done ->
+                        withLeaders(image -> ids.stream().map(id -> image.topic(KafkaBackend.uuid(id)))))
+                .thenApply(image -> answer(
+                        request,
+                        ids.stream()
+                                .map(id -> image.topic(KafkaBackend.uuid(id))
+                                        .map(this::topic)
+                                        .orElseGet(() -> unknown(id)))));
+    }
+
+    /** The image to answer from, once the topics have leaders. */
+    private CompletableFuture<MetadataImage> withLeaders(
+            Function<MetadataImage, Stream<Optional<RegisteredTopic>>> topics) {
+        return search.led(
+                        topics.apply(backend.metadata().image())
+                                .flatMap(Optional::stream)
+                                .toList(),
+                        PATIENCE)
+                .thenApply(led -> backend.metadata().image());
+    }
+
+    private MetadataResponseData answer(MetadataRequest request, Stream<MetadataResponseTopic> topics) {
+        List<Broker> brokers = backend.brokers();
+        var response = new MetadataResponseData()
+                .setClusterId(backend.clusterId())
+                .setControllerId(controller(brokers))
+                .setClusterAuthorizedOperations(
+                        AuthorizedOperations.CLUSTER.field(request.data().includeClusterAuthorizedOperations()));
+        for (Broker broker : brokers) {
             response.brokers()
                     .add(new MetadataResponseBroker()
                             .setNodeId(broker.nodeId())
                             .setHost(broker.address().host())
                             .setPort(broker.address().port()));
         }
-        asked.forEach(topic -> response.topics().add(topic(topic, request.version())));
+        boolean withOperations = request.data().includeTopicAuthorizedOperations();
+        topics.forEach(topic -> response.topics()
+                .add(topic.setTopicAuthorizedOperations(
+                        AuthorizedOperations.TOPIC.field(withOperations && topic.name() != null))));
         return response;
     }
 
-    /** The metadata group's leader is as near as it gets; any node takes what Kafka's controller takes. */
-    private int controller() {
+    /** The metadata group's leader, or this node if clients cannot reach that: any node takes what Kafka's controller takes. */
+    private int controller(List<Broker> brokers) {
         int leader = backend.metadata().leaderId();
-        return leader == 0 ? Layout.NO_NODE : leader;
-    }
-
-    private List<Broker> brokers() {
-        return backend.metadata().image().nodes().keySet().stream()
-                .flatMap(node -> backend.broker(node).stream())
-                .toList();
-    }
-
-    private MetadataResponseTopic topic(Asked asked, short version) {
-        Optional<RegisteredTopic> found = backend.topic(asked.name(), asked.id());
-        if (found.isEmpty()) {
-            String name = asked.name();
-            boolean byId = name == null;
-            boolean valid = name == null || Names.check("topic", name).isEmpty();
-            Errors error = byId ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION;
-            return new MetadataResponseTopic()
-                    .setErrorCode((valid ? error : Errors.INVALID_TOPIC_EXCEPTION).code())
-                    // Only from version 12 on may the name be missing.
-                    .setName(byId && version < 12 ? "" : asked.name())
-                    .setTopicId(asked.id());
+        if (leader == 0) {
+            return Layout.NO_NODE;
         }
-        RegisteredTopic topic = found.get();
+        return brokers.stream().anyMatch(broker -> broker.nodeId() == leader) ? leader : backend.nodeId();
+    }
+
+    private static MetadataResponseTopic unknown(String name) {
+        return new MetadataResponseTopic()
+                .setErrorCode(KafkaErrors.ofMissingTopic(name).code())
+                .setName(name)
+                .setIsInternal(Topic.isInternal(name));
+    }
+
+    private static MetadataResponseTopic unknown(Uuid id) {
+        return new MetadataResponseTopic()
+                .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code())
+                .setName(null)
+                .setTopicId(id);
+    }
+
+    private MetadataResponseTopic topic(RegisteredTopic topic) {
         List<MetadataResponsePartition> partitions = new ArrayList<>();
         for (int partition = 0; partition < topic.partitions().size(); partition++) {
             partitions.add(partition(topic, partition));
@@ -166,16 +190,23 @@ final class MetadataRequests {
     }
 
     private DescribeClusterResponseData cluster(DescribeClusterRequestData request) {
-        if (request.endpointType() != BROKERS) {
+        EndpointType type = EndpointType.fromId(request.endpointType());
+        if (type != EndpointType.BROKER) {
+            Errors error = type == EndpointType.CONTROLLER
+                    ? Errors.MISMATCHED_ENDPOINT_TYPE
+                    : Errors.UNSUPPORTED_ENDPOINT_TYPE;
             return new DescribeClusterResponseData()
-                    .setErrorCode(Errors.UNSUPPORTED_ENDPOINT_TYPE.code())
+                    .setErrorCode(error.code())
                     .setErrorMessage("there are no separate controllers: every node is a broker");
         }
+        List<Broker> brokers = backend.brokers();
         var response = new DescribeClusterResponseData()
                 .setClusterId(backend.clusterId())
-                .setControllerId(controller())
-                .setEndpointType(BROKERS);
-        for (Broker broker : brokers()) {
+                .setControllerId(controller(brokers))
+                .setClusterAuthorizedOperations(
+                        AuthorizedOperations.CLUSTER.field(request.includeClusterAuthorizedOperations()))
+                .setEndpointType(type.id());
+        for (Broker broker : brokers) {
             response.brokers()
                     .add(new DescribeClusterBroker()
                             .setBrokerId(broker.nodeId())

@@ -3,13 +3,15 @@ package io.raftlog.broker.kafka;
 import io.raftlog.broker.request.Answer;
 import io.raftlog.broker.request.OffsetPosition;
 import io.raftlog.model.PartitionId;
-import io.raftlog.partition.LocalPartition;
+import io.raftlog.partition.EpochEnd;
+import io.raftlog.partition.Isolation;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
@@ -33,6 +35,18 @@ import org.apache.kafka.common.requests.OffsetsForLeaderEpochRequest;
  */
 final class OffsetRequests {
     private static final short HAS_LEADER_EPOCH = 4;
+    private static final short HAS_OFFSET_NOT_AVAILABLE = 5;
+
+    /** The negative timestamps that have a meaning, and the version of ListOffsets that introduced each. */
+    private static final Map<Long, Integer> SPECIAL_TIMESTAMPS = Map.of(
+            ListOffsetsRequest.LATEST_TIMESTAMP, 0,
+            ListOffsetsRequest.EARLIEST_TIMESTAMP, 0,
+            ListOffsetsRequest.MAX_TIMESTAMP, 7,
+            ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP, 8,
+            ListOffsetsRequest.LATEST_TIERED_TIMESTAMP, 9,
+            ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP, 11);
+
+    private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
     private final KafkaBackend backend;
 
@@ -43,22 +57,26 @@ final class OffsetRequests {
     void serveIn(KafkaApis apis) {
         apis.<ListOffsetsRequest>serve(ApiKeys.LIST_OFFSETS, (context, request) -> list(request));
         apis.<OffsetsForLeaderEpochRequest>serve(
-                ApiKeys.OFFSET_FOR_LEADER_EPOCH,
-                (context, request) -> CompletableFuture.completedFuture(epochs(request.data())));
+                ApiKeys.OFFSET_FOR_LEADER_EPOCH, (context, request) -> epochs(request.data()));
     }
 
     private CompletableFuture<ListOffsetsResponseData> list(ListOffsetsRequest request) {
         var response = new ListOffsetsResponseData();
         List<CompletableFuture<?>> found = new ArrayList<>();
-        for (ListOffsetsTopic topic : request.topics()) {
-            var partitions = new ListOffsetsTopicResponse().setName(topic.name());
-            for (ListOffsetsPartition partition : topic.partitions()) {
-                var one = new ListOffsetsPartitionResponse().setPartitionIndex(partition.partitionIndex());
-                partitions.partitions().add(one);
-                found.add(find(topic.name(), partition, request, one));
-            }
-            response.topics().add(partitions);
-        }
+        RequestedPartitions.byTopic(
+                        request.topics(),
+                        ListOffsetsTopic::name,
+                        ListOffsetsTopic::partitions,
+                        ListOffsetsPartition::partitionIndex)
+                .forEach((topic, partitions) -> {
+                    var results = new ListOffsetsTopicResponse().setName(topic);
+                    response.topics().add(results);
+                    for (ListOffsetsPartition partition : partitions.values()) {
+                        var result = new ListOffsetsPartitionResponse().setPartitionIndex(partition.partitionIndex());
+                        results.partitions().add(result);
+                        found.add(find(topic, partition, request, result));
+                    }
+                });
         return CompletableFuture.allOf(found.toArray(CompletableFuture[]::new)).thenApply(done -> response);
     }
 
@@ -67,71 +85,113 @@ final class OffsetRequests {
             ListOffsetsPartition asked,
             ListOffsetsRequest request,
             ListOffsetsPartitionResponse response) {
+        long timestamp = asked.timestamp();
         Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, asked.partitionIndex());
-        if (id.isEmpty()) {
-            response.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
-            return CompletableFuture.completedFuture(null);
+        Errors invalid;
+        if (request.duplicatePartitions().contains(new TopicPartition(topic, asked.partitionIndex()))) {
+            invalid = Errors.INVALID_REQUEST;
+        } else if (timestamp < 0 && request.version() < SPECIAL_TIMESTAMPS.getOrDefault(timestamp, Integer.MAX_VALUE)) {
+            invalid = Errors.UNSUPPORTED_VERSION;
+        } else {
+            invalid = check(id, asked.currentLeaderEpoch());
         }
-        if (asked.timestamp() == ListOffsetsRequest.LATEST_TIERED_TIMESTAMP
-                || asked.timestamp() == ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP) {
-            // Nothing lies anywhere but on the nodes: as in Kafka without remote storage, there is no such offset.
-            return CompletableFuture.completedFuture(null);
+        if (invalid != Errors.NONE) {
+            response.setErrorCode(invalid.code());
+            return DONE;
         }
+        // As in Kafka, the isolation level is that of consumers alone.
+        Isolation isolation = request.replicaId() == ListOffsetsRequest.CONSUMER_REPLICA_ID
+                ? FetchRequests.isolation(request.data().isolationLevel())
+                : Isolation.READ_UNCOMMITTED;
         return backend.handlers()
                 .listOffsets()
-                .handle(id.get(), position(asked.timestamp(), request.isolationLevel()))
-                .thenAccept(answer -> {
-                    if (answer instanceof Answer.Given<TimedOffset> offset) {
-                        response.setOffset(offset.value().offset())
-                                .setTimestamp(offset.value().timestamp());
-                        if (request.version() >= HAS_LEADER_EPOCH) {
-                            backend.leader(id.get()).ifPresent(leader -> response.setLeaderEpoch(leader.epoch()));
-                        }
-                    } else if (answer instanceof Answer.Refused<TimedOffset> refused) {
-                        response.setErrorCode(
-                                KafkaErrors.of(refused.refusal().code()).code());
-                    }
-                });
+                .handle(id.orElseThrow(), position(timestamp, isolation))
+                .thenAccept(answer -> fill(response, answer, id.get(), timestamp, request.version()));
     }
 
-    private static OffsetPosition position(long timestamp, IsolationLevel isolation) {
+    private Errors check(Optional<PartitionId> id, int currentLeaderEpoch) {
+        return id.map(known -> backend.checkLeaderEpoch(known, currentLeaderEpoch))
+                .orElse(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+    }
+
+    private static OffsetPosition position(long timestamp, Isolation isolation) {
         if (timestamp == ListOffsetsRequest.LATEST_TIMESTAMP) {
-            return isolation == IsolationLevel.READ_COMMITTED
+            return isolation == Isolation.READ_COMMITTED
                     ? new OffsetPosition.LastStable()
                     : new OffsetPosition.Latest();
         } else if (timestamp == ListOffsetsRequest.MAX_TIMESTAMP) {
-            return new OffsetPosition.LargestTimestamp();
+            return new OffsetPosition.LargestTimestamp(isolation);
         } else if (timestamp < 0) {
             return new OffsetPosition.Earliest();
         } else {
-            return new OffsetPosition.AtTime(timestamp);
+            return new OffsetPosition.AtTime(timestamp, isolation);
         }
     }
 
-    private OffsetForLeaderEpochResponseData epochs(OffsetForLeaderEpochRequestData request) {
+    private void fill(
+            ListOffsetsPartitionResponse response,
+            Answer<TimedOffset> answer,
+            PartitionId id,
+            long timestamp,
+            short version) {
+        // As in Kafka without remote storage, there is no such offset.
+        boolean remote = timestamp == ListOffsetsRequest.LATEST_TIERED_TIMESTAMP
+                || timestamp == ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP;
+        if (answer instanceof Answer.Refused<TimedOffset> refused) {
+            Errors error = KafkaErrors.of(refused.refusal().code());
+            boolean tooNew = error == Errors.OFFSET_NOT_AVAILABLE && version < HAS_OFFSET_NOT_AVAILABLE;
+            response.setErrorCode((tooNew ? Errors.LEADER_NOT_AVAILABLE : error).code());
+        } else if (answer instanceof Answer.Given<TimedOffset> found
+                && found.value().offset() >= 0
+                && !remote) {
+            long offset = found.value().offset();
+            response.setOffset(offset).setTimestamp(found.value().timestamp());
+            int leaderEpoch = backend.leadingEpoch(id);
+            if (version >= HAS_LEADER_EPOCH && leaderEpoch != 0) {
+                response.setLeaderEpoch(backend.partitions()
+                        .find(id)
+                        .filter(partition -> timestamp != ListOffsetsRequest.LATEST_TIMESTAMP)
+                        .map(partition -> partition.epochAt(offset, leaderEpoch))
+                        .orElse(leaderEpoch));
+            }
+        }
+    }
+
+    private CompletableFuture<OffsetForLeaderEpochResponseData> epochs(OffsetForLeaderEpochRequestData request) {
         var response = new OffsetForLeaderEpochResponseData();
+        List<CompletableFuture<?>> found = new ArrayList<>();
         request.topics().forEach(topic -> {
-            var partitions = new OffsetForLeaderTopicResult().setTopic(topic.topic());
-            topic.partitions().forEach(asked -> partitions.partitions().add(epoch(topic.topic(), asked)));
-            response.topics().add(partitions);
+            var results = new OffsetForLeaderTopicResult().setTopic(topic.topic());
+            response.topics().add(results);
+            for (OffsetForLeaderPartition asked : topic.partitions()) {
+                var result = new EpochEndOffset().setPartition(asked.partition());
+                results.partitions().add(result);
+                found.add(epoch(topic.topic(), asked, result));
+            }
         });
-        return response;
+        return CompletableFuture.allOf(found.toArray(CompletableFuture[]::new)).thenApply(done -> response);
     }
 
-    private EpochEndOffset epoch(String topic, OffsetForLeaderPartition asked) {
-        var response = new EpochEndOffset().setPartition(asked.partition());
+    private CompletableFuture<?> epoch(String topic, OffsetForLeaderPartition asked, EpochEndOffset response) {
         Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, asked.partition());
-        if (id.isEmpty()) {
-            return response.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+        Errors invalid = check(id, asked.currentLeaderEpoch());
+        if (invalid != Errors.NONE) {
+            response.setErrorCode(invalid.code());
+            return DONE;
         }
-        Optional<LocalPartition> leader =
-                backend.partitions().find(id.get()).filter(partition -> partition.leadingEpoch() != 0);
-        if (leader.isEmpty()) {
-            return response.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
-        }
-        leader.get()
-                .endOf(asked.leaderEpoch())
-                .ifPresent(end -> response.setLeaderEpoch(end.epoch()).setEndOffset(end.endOffset()));
-        return response;
+        return backend.handlers()
+                .listOffsets()
+                .endOf(id.orElseThrow(), asked.leaderEpoch())
+                .thenAccept(answer -> {
+                    if (answer instanceof Answer.Given<Optional<EpochEnd>> given) {
+                        given.value()
+                                .ifPresent(end ->
+                                        response.setLeaderEpoch(end.epoch()).setEndOffset(end.endOffset()));
+                    } else {
+                        // Also if the leadership is not confirmed: all clients retry after this error, not all after
+                        // others.
+                        response.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
+                    }
+                });
     }
 }

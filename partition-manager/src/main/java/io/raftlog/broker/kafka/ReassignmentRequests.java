@@ -131,7 +131,8 @@ final class ReassignmentRequests {
     private CompletableFuture<AlterPartitionReassignmentsResponseData> move(
             AlterPartitionReassignmentsRequestData request) {
         var response = new AlterPartitionReassignmentsResponseData()
-                .setAllowReplicationFactorChange(request.allowReplicationFactorChange());
+                .setAllowReplicationFactorChange(request.allowReplicationFactorChange()
+                        || request.topics().isEmpty());
         List<CompletableFuture<?>> begun = new ArrayList<>();
         for (ReassignableTopic topic : request.topics()) {
             var partitions = new ReassignableTopicResponse().setName(topic.name());
@@ -151,7 +152,9 @@ final class ReassignmentRequests {
         int index = partition.partitionIndex();
         List<Integer> target = partition.replicas();
         if (target == null && !isMoving(topic, index)) {
-            result.setErrorCode(Errors.NO_REASSIGNMENT_IN_PROGRESS.code());
+            boolean exists = backend.partition(topic, Uuid.ZERO_UUID, index).isPresent();
+            result.setErrorCode(
+                    (exists ? Errors.NO_REASSIGNMENT_IN_PROGRESS : Errors.UNKNOWN_TOPIC_OR_PARTITION).code());
             return CompletableFuture.completedFuture(null);
         }
         return (target == null

@@ -58,6 +58,11 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
         return waiting;
     }
 
+    /** See {@link RequestMemory#isScarce}. */
+    boolean isMemoryScarce() {
+        return memory.isScarce();
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf in = (ByteBuf) message;
@@ -90,7 +95,7 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
         lengthBytesRead++;
         if (lengthBytesRead == Integer.BYTES && (length <= 0 || length > maxBytes)) {
             throw new TooLongFrameException("a request of " + Integer.toUnsignedString(length) + " bytes; 1 to "
-                    + maxBytes + " are allowed"
+                    + maxBytes + " are allowed (socket.request.max.bytes)"
                     + (length >>> Short.SIZE == TLS_HELLO ? "; it speaks TLS, and this port does not" : ""));
         }
     }

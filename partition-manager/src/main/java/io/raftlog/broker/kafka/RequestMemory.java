@@ -65,6 +65,11 @@ final class RequestMemory {
         return taken;
     }
 
+    /** Whether more than half is taken. */
+    synchronized boolean isScarce() {
+        return taken > capacity / 2;
+    }
+
     /** Called under the lock. */
     private boolean grant(Share share, int more) {
         if (taken + more > capacity) {

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData.TopicRequest;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.Cursor;
@@ -33,23 +33,26 @@ final class TopicPartitionsRequests {
 
     void serveIn(KafkaApis apis) {
         apis.<DescribeTopicPartitionsRequest>serve(
-                ApiKeys.DESCRIBE_TOPIC_PARTITIONS, (context, request) -> describe(request.data()));
+                ApiKeys.DESCRIBE_TOPIC_PARTITIONS, (context, request) -> describe(request));
     }
 
-    private CompletableFuture<DescribeTopicPartitionsResponseData> describe(
-            DescribeTopicPartitionsRequestData request) {
-        List<String> asked = request.topics().stream().map(TopicRequest::name).toList();
+    private CompletableFuture<DescribeTopicPartitionsResponseData> describe(DescribeTopicPartitionsRequest request) {
+        List<String> asked =
+                request.data().topics().stream().map(TopicRequest::name).toList();
+        var cursor = request.data().cursor();
+        int limit = request.data().responsePartitionLimit();
+        if (cursor != null
+                && (cursor.partitionIndex() < 0 || !(asked.isEmpty() || asked.contains(cursor.topicName())))) {
+            return CompletableFuture.completedFuture((DescribeTopicPartitionsResponseData)
+                    request.getErrorResponse(Errors.INVALID_REQUEST.exception()).data());
+        }
         return backend.imageWith(asked).thenApply(image -> {
             var topics = new TreeSet<>(asked.isEmpty() ? image.topics().keySet() : asked);
-            return request.cursor() == null
-                    ? page(image, topics, 0, request.responsePartitionLimit())
-                    : page(
-                            image,
-                            topics.tailSet(request.cursor().topicName()),
-                            topics.contains(request.cursor().topicName())
-                                    ? request.cursor().partitionIndex()
-                                    : 0,
-                            request.responsePartitionLimit());
+            if (cursor == null) {
+                return page(image, topics, 0, limit);
+            }
+            int firstPartition = topics.contains(cursor.topicName()) ? cursor.partitionIndex() : 0;
+            return page(image, topics.tailSet(cursor.topicName()), firstPartition, limit);
         });
     }
 
@@ -58,23 +61,24 @@ final class TopicPartitionsRequests {
             MetadataImage image, SortedSet<String> topics, int firstPartition, int limit) {
         var response = new DescribeTopicPartitionsResponseData();
         int room = Math.max(1, Math.min(limit, MOST_PARTITIONS));
-        int from = Math.max(0, firstPartition);
+        int from = firstPartition;
         for (String name : topics) {
+            if (room == 0) {
+                return response.setNextCursor(new Cursor().setTopicName(name).setPartitionIndex(0));
+            }
+            var described = new DescribeTopicPartitionsResponseTopic()
+                    .setName(name)
+                    .setIsInternal(Topic.isInternal(name))
+                    .setTopicAuthorizedOperations(AuthorizedOperations.TOPIC.field(true));
+            response.topics().add(described);
             RegisteredTopic topic = image.topic(name).orElse(null);
             if (topic == null) {
-                response.topics()
-                        .add(new DescribeTopicPartitionsResponseTopic()
-                                .setName(name)
-                                .setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code()));
+                described.setErrorCode(KafkaErrors.ofMissingTopic(name).code());
+                from = 0;
                 continue;
             }
-            if (room == 0) {
-                return response.setNextCursor(new Cursor().setTopicName(name).setPartitionIndex(from));
-            }
-            var described =
-                    new DescribeTopicPartitionsResponseTopic().setName(name).setTopicId(KafkaBackend.uuid(topic.id()));
-            response.topics().add(described);
-            int end = Math.min(topic.partitions().size(), from + room);
+            described.setTopicId(KafkaBackend.uuid(topic.id()));
+            int end = (int) Math.min(topic.partitions().size(), (long) from + room);
             for (int partition = from; partition < end; partition++) {
                 described.partitions().add(partition(topic, partition));
                 room--;

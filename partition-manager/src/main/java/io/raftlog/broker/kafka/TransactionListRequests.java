@@ -10,8 +10,10 @@ import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData.TopicData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
@@ -28,6 +30,12 @@ import org.apache.kafka.common.requests.ListTransactionsRequest;
  * <p>Thread-safe.
  */
 final class TransactionListRequests {
+    /** Kafka's. No transaction here is ever in the last two. */
+    private static final Set<String> STATES = Stream.concat(
+                    Stream.of(Phase.values()).map(TransactionListRequests::name),
+                    Stream.of("PrepareEpochFence", "Dead"))
+            .collect(Collectors.toUnmodifiableSet());
+
     private final KafkaBackend backend;
     private final InstantSource clock;
 
@@ -52,6 +60,9 @@ final class TransactionListRequests {
         TransactionState state = new TransactionState().setTransactionalId(id);
         Optional<Transaction> found =
                 backend.transactions().images().transactions().find(id);
+        if (id.isEmpty()) {
+            return state.setErrorCode(Errors.INVALID_REQUEST.code());
+        }
         if (found.isEmpty()) {
             return state.setErrorCode(Errors.TRANSACTIONAL_ID_NOT_FOUND.code());
         }
@@ -83,26 +94,28 @@ final class TransactionListRequests {
         if (backend.metadata().leaderId() != backend.nodeId()) {
             return response;
         }
+        response.setUnknownStateFilters(request.stateFilters().stream()
+                .distinct()
+                .filter(state -> !STATES.contains(state))
+                .toList());
         Optional<Pattern> ids;
         try {
             ids = Optional.ofNullable(request.transactionalIdPattern())
                     .filter(pattern -> !pattern.isEmpty())
                     .map(Pattern::compile);
         } catch (PatternSyntaxException e) {
-            return response.setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code());
+            return new ListTransactionsResponseData().setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code());
         }
         long nowMs = clock.millis();
         for (Transaction transaction :
                 backend.transactions().images().transactions().all()) {
             String state = name(transaction.phase());
-            boolean wanted =
-                    (request.stateFilters().isEmpty() || request.stateFilters().contains(state))
-                            && (request.producerIdFilters().isEmpty()
-                                    || request.producerIdFilters().contains(transaction.producerId()))
-                            && (request.durationFilter() < 0
-                                    || (transaction.phase() == Phase.ONGOING
-                                            && nowMs - transaction.startedAtMs() > request.durationFilter()))
-                            && (ids.isEmpty() || ids.get().matches(transaction.id()));
+            boolean wanted = (request.stateFilters().isEmpty()
+                            || request.stateFilters().contains(state))
+                    && (request.producerIdFilters().isEmpty()
+                            || request.producerIdFilters().contains(transaction.producerId()))
+                    && (request.durationFilter() < 0 || nowMs - transaction.startedAtMs() > request.durationFilter())
+                    && (ids.isEmpty() || ids.get().matches(transaction.id()));
             if (wanted) {
                 response.transactionStates()
                         .add(new ListTransactionsResponseData.TransactionState()

@@ -12,11 +12,12 @@ import io.raftlog.metadata.transaction.TransactionCommand.Enlist;
 import io.raftlog.metadata.transaction.TransactionReply;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -63,8 +64,7 @@ import org.slf4j.LoggerFactory;
  */
 final class TransactionRequests {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionRequests.class);
-    /** As Kafka's {@code transaction.max.timeout.ms}. */
-    private static final Duration LONGEST = Duration.ofMinutes(15);
+
     /** Before these versions a client knows only one error for a producer that was replaced. */
     private static final short INIT_KNOWS_FENCED = 4;
 
@@ -77,6 +77,7 @@ final class TransactionRequests {
     private static final short LAST_FOR_CLIENTS = 3;
 
     private static final long NO_PRODUCER = -1;
+    private static final short NO_EPOCH = -1;
 
     private final KafkaBackend backend;
     private final TransactionHandlers transactions;
@@ -108,13 +109,22 @@ final class TransactionRequests {
     private CompletableFuture<InitProducerIdResponseData> initProducer(
             InitProducerIdRequestData request, short version) {
         String id = request.transactionalId();
-        var response = new InitProducerIdResponseData();
-        if (id != null && id.isEmpty()) {
+        var response = new InitProducerIdResponseData().setProducerEpoch(NO_EPOCH);
+        // Bytes that are no UTF-8 grow when they are decoded, and no answer could carry such an id.
+        if ((request.producerId() == NO_PRODUCER) != (request.producerEpoch() == NO_EPOCH)
+                || (id != null
+                        && (id.isEmpty()
+                                || Names.checkId("transactional id", id).isPresent()))) {
             return CompletableFuture.completedFuture(response.setErrorCode(Errors.INVALID_REQUEST.code()));
         }
         if (id != null
-                && (request.transactionTimeoutMs() <= 0 || request.transactionTimeoutMs() > LONGEST.toMillis())) {
+                && (request.transactionTimeoutMs() <= 0
+                        || request.transactionTimeoutMs()
+                                > backend.config().transactions().maxTimeout().toMillis())) {
             return CompletableFuture.completedFuture(response.setErrorCode(Errors.INVALID_TRANSACTION_TIMEOUT.code()));
+        }
+        if (id != null && transactions.checkRoomFor(id).isPresent()) {
+            return CompletableFuture.completedFuture(response.setErrorCode(Errors.COORDINATOR_NOT_AVAILABLE.code()));
         }
         return backend.handlers().initProducer().handle().thenCompose(answer -> {
             if (!(answer instanceof Answer.Given<Long> newId)) {
@@ -168,7 +178,9 @@ final class TransactionRequests {
             }
         }
         if (!allKnown) {
-            // As in Kafka: all or none.
+            // As in Kafka: all or none, and a repeated partition is answered once.
+            asked.v3AndBelowTopics()
+                    .forEach(topic -> topic.setPartitions(List.copyOf(new LinkedHashSet<>(topic.partitions()))));
             return CompletableFuture.completedFuture(added(
                     request,
                     topic -> partition ->
@@ -204,16 +216,24 @@ final class TransactionRequests {
 
     private CompletableFuture<TxnOffsetCommitResponseData> commitOffsets(
             RequestContext context, TxnOffsetCommitRequestData request, short version) {
-        if (version < COMMIT_ENLISTS) {
-            return backend.groups().commitInTransaction(context, request);
-        }
-        return transactions
-                .gate()
-                .enlistOffsets(request.transactionalId(), request.producerId(), request.producerEpoch())
-                .thenCompose(reply -> reply instanceof TransactionReply.Refused
-                        ? CompletableFuture.completedFuture(
-                                TxnOffsetCommitRequest.getErrorResponse(request, error(reply, true)))
-                        : backend.groups().commitInTransaction(context, request));
+        return backend.groups()
+                .commitInTransaction(
+                        context,
+                        request,
+                        () -> includeOffsets(request, version).thenApply(reply -> error(reply, false)));
+    }
+
+    /** Adds the offsets to the transaction, or verifies that the producer has. */
+    private CompletableFuture<TransactionReply> includeOffsets(TxnOffsetCommitRequestData request, short version) {
+        String id = request.transactionalId();
+        return atCoordinator(
+                id,
+                epoch -> version >= COMMIT_ENLISTS
+                        ? transactions.gate().enlistOffsets(id, request.producerId(), request.producerEpoch())
+                        : CompletableFuture.completedFuture(transactions
+                                .images()
+                                .transactions()
+                                .verify(id, request.producerId(), request.producerEpoch(), Transaction::offsets)));
     }
 
     private interface ErrorOfPartition {
@@ -264,6 +284,9 @@ final class TransactionRequests {
 
     /** On any node: the transaction has an epoch of its own, so it does not matter if this comes late. */
     private CompletableFuture<TransactionReply> end(String id, long producerId, short epoch, boolean commit) {
+        if (id.isEmpty()) {
+            return emptyId();
+        }
         return (Transaction.isLast(epoch)
                         ? backend.handlers().initProducer().handle()
                         : CompletableFuture.completedFuture(Answer.of(NO_PRODUCER)))
@@ -303,9 +326,7 @@ final class TransactionRequests {
     private CompletableFuture<Errors> abort(WritableTxnMarker marker, Optional<PartitionId> partition) {
         if (marker.transactionResult() || partition.isEmpty()) {
             return CompletableFuture.completedFuture(
-                    marker.transactionResult()
-                            ? Errors.CLUSTER_AUTHORIZATION_FAILED
-                            : Errors.UNKNOWN_TOPIC_OR_PARTITION);
+                    partition.isEmpty() ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.CLUSTER_AUTHORIZATION_FAILED);
         }
         return transactions
                 .images()
@@ -328,7 +349,10 @@ final class TransactionRequests {
      * its transactions: a command that a node reads late, because it stood still, would otherwise end the wrong one.
      */
     private CompletableFuture<TransactionReply> atCoordinator(
-            LongFunction<CompletableFuture<TransactionReply>> request) {
+            String id, LongFunction<CompletableFuture<TransactionReply>> request) {
+        if (id.isEmpty()) {
+            return emptyId();
+        }
         Answer<Long> coordinator = backend.groups().epoch();
         return coordinator instanceof Answer.Given<Long> epoch
                 ? request.apply(epoch.value())
@@ -337,11 +361,16 @@ final class TransactionRequests {
     }
 
     private CompletableFuture<TransactionReply> send(TransactionCommand command) {
-        return atCoordinator(epoch -> transactions.commands().send(command, epoch));
+        return atCoordinator(command.id(), epoch -> transactions.commands().send(command, epoch));
     }
 
     private CompletableFuture<TransactionReply> enlist(Enlist enlist) {
-        return atCoordinator(epoch -> transactions.gate().enlist(enlist, epoch));
+        return atCoordinator(enlist.id(), epoch -> transactions.gate().enlist(enlist, epoch));
+    }
+
+    private static CompletableFuture<TransactionReply> emptyId() {
+        return CompletableFuture.completedFuture(
+                new TransactionReply.Refused(Refusal.of(ErrorCode.INVALID_REQUEST, "the transactional id is empty")));
     }
 
     private static Errors error(TransactionReply reply, boolean knowsFenced) {

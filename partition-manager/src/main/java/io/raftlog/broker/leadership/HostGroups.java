@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntPredicate;
 
 /**
  * The groups of a Raft host.
@@ -23,12 +24,16 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe.
  *
  * @param ownAddress where other nodes reach this one's Raft port
+ * @param isRunningPeer whether a node is another one, and may lead
  */
-public record HostGroups(RaftHost host, NodeAddress ownAddress) implements RaftGroups {
+public record HostGroups(RaftHost host, NodeAddress ownAddress, IntPredicate isRunningPeer) implements RaftGroups {
     @Override
     public void add(UUID groupId, List<RaftMember> members, ReplicaHistory history) throws IOException {
         OpenFileLimit.now().requireRoomForReplica();
         host.addGroup(groupId, members, history);
+        if (history == ReplicaHistory.NEW && isRunningPeer.test(members.get(0).nodeId())) {
+            host.yieldFirstElection(groupId);
+        }
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.raftlog.broker.liveness;
 
 import io.raftlog.broker.liveness.PeerHeartbeats.PeerSignal;
 import io.raftlog.broker.liveness.PreVoteRequest.Candidacy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,12 +29,17 @@ final class FailureDetector {
 
     private static final long AT_LEISURE_MS = 500;
 
+    /** The first request is short, so that a silent voter delays the failover little. */
+    private static final long MIN_PRE_VOTE_TIMEOUT_MS = 150;
+
+    private static final long MAX_PRE_VOTE_TIMEOUT_MS = 2_400;
+
     private final int self;
     private final LivenessSettings settings;
     private final Map<Integer, Watched> peers = new TreeMap<>();
 
     /** A request to send to these nodes. Pass the answers to {@link #receivePreVotes}, once. */
-    record PendingPreVote(Set<Integer> nodes, PreVoteRequest request) {}
+    record PendingPreVote(Set<Integer> nodes, PreVoteRequest request, Duration timeout) {}
 
     private final class Watched {
         private final int nodeId;
@@ -46,6 +52,7 @@ final class FailureDetector {
         private long suspectedSinceMs;
         private long nextLookMs;
         private boolean asking;
+        private long preVoteTimeoutMs = MIN_PRE_VOTE_TIMEOUT_MS;
         private String secondOpinion = "";
 
         Watched(int nodeId, long nowMs) {
@@ -105,7 +112,10 @@ final class FailureDetector {
                 Set<Integer> others = othersThan(node, nowMs);
                 if (!candidacies.isEmpty() && !others.isEmpty()) {
                     peer.asking = true;
-                    asks.add(new PendingPreVote(others, new PreVoteRequest(self, node, candidacies)));
+                    asks.add(new PendingPreVote(
+                            others,
+                            new PreVoteRequest(self, node, candidacies),
+                            Duration.ofMillis(peer.preVoteTimeoutMs)));
                 }
             }
         });
@@ -126,6 +136,7 @@ final class FailureDetector {
             peer.suspectedSinceMs = nowMs;
             peer.nextLookMs = nowMs;
             peer.secondOpinion = "";
+            peer.preVoteTimeoutMs = MIN_PRE_VOTE_TIMEOUT_MS;
             peer.election = new FailoverElection(self, peer.nodeId, settings);
         }
         peer.suspected = suspect;
@@ -148,6 +159,13 @@ final class FailureDetector {
             return List.of();
         }
         peer.asking = false;
+        // A node that sends heartbeats and no answer is busy. With the same timeout, it would never answer in time.
+        if (peers.values().stream()
+                .anyMatch(other -> other != peer
+                        && !responses.containsKey(other.nodeId)
+                        && other.heartbeats.sign(nowMs) == PeerSignal.HEARD)) {
+            peer.preVoteTimeoutMs = Math.min(2 * peer.preVoteTimeoutMs, MAX_PRE_VOTE_TIMEOUT_MS);
+        }
         peer.secondOpinion = responses.entrySet().stream()
                 .filter(response -> response.getValue().hearsSuspect())
                 .map(response -> "node " + response.getKey() + " hears it")

@@ -32,7 +32,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(Liveness.class);
-    private static final Duration OPINION_WITHIN = Duration.ofMillis(150);
     private static final Duration ANSWER_WITHIN = Duration.ofMillis(100);
     /** Starting an election waits for the disk: the vote is written first. */
     private static final int ELECTION_THREADS = 4;
@@ -219,7 +218,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     private void ask(PendingPreVote ask) {
         Map<Integer, CompletableFuture<PreVoteResponse>> asked = ask.nodes().stream()
                 .collect(Collectors.toMap(
-                        Function.identity(), node -> links.requestPreVotes(node, ask.request(), OPINION_WITHIN)));
+                        Function.identity(), node -> links.requestPreVotes(node, ask.request(), ask.timeout())));
         CompletableFuture.allOf(asked.values().toArray(CompletableFuture[]::new))
                 .whenComplete((all, failure) -> later(() -> answered(ask.request(), asked)));
     }

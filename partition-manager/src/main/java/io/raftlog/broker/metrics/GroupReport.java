@@ -2,9 +2,11 @@ package io.raftlog.broker.metrics;
 
 import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
 import io.raftlog.broker.group.GroupHandlers;
+import io.raftlog.broker.group.GroupLagHandler;
 import io.raftlog.broker.group.GroupLagHandler.Lag;
 import io.raftlog.broker.group.GroupLagHandler.NamedLag;
 import io.raftlog.broker.request.Answer;
+import io.raftlog.common.Futures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,19 +22,20 @@ record GroupReport(Lag lag, List<Rebalance> rebalances) {
     /** All groups; one that cannot be described now is left out. Empty if this node does not coordinate them. */
     static CompletableFuture<List<GroupReport>> all(GroupHandlers groups) {
         return groups.lag().handle(List.of()).thenCompose(answer -> {
-            List<CompletableFuture<GroupReport>> reports = new ArrayList<>();
+            List<Lag> lags = new ArrayList<>();
             if (answer instanceof Answer.Given<List<NamedLag>> named) {
                 for (NamedLag group : named.value()) {
                     if (group.lag() instanceof Answer.Given<Lag> lag) {
-                        reports.add(groups.query()
-                                .history(group.groupId(), 0)
-                                .thenApply(history -> new GroupReport(lag.value(), given(history))));
+                        lags.add(lag.value());
                     }
                 }
             }
-            return CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
-                    .thenApply(done ->
-                            reports.stream().map(CompletableFuture::join).toList());
+            return Futures.inBatches(
+                    lags,
+                    GroupLagHandler.MAX_GROUPS_IN_FLIGHT,
+                    lag -> groups.query()
+                            .history(lag.groupId(), 0)
+                            .thenApply(history -> new GroupReport(lag, given(history))));
         });
     }
 

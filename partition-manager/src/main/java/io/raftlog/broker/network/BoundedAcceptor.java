@@ -23,12 +23,15 @@ public final class BoundedAcceptor extends NioServerSocketChannel {
 
     private final int most;
     private final int mostOfOneAddress;
+    private final String hint;
     private final Map<InetAddress, Integer> open = new HashMap<>();
     private int openInAll;
     private long refused;
     private long warnedAtNanos = System.nanoTime() - WARN_EVERY_NANOS;
 
-    public BoundedAcceptor(int most, int mostOfOneAddress) {
+    /** @param hint what helps against refusals, for the log */
+    public BoundedAcceptor(int most, int mostOfOneAddress, String hint) {
+        this.hint = hint;
         this.most = most;
         this.mostOfOneAddress = mostOfOneAddress;
     }
@@ -73,11 +76,12 @@ public final class BoundedAcceptor extends NioServerSocketChannel {
         if (System.nanoTime() - warnedAtNanos >= WARN_EVERY_NANOS) {
             warnedAtNanos = System.nanoTime();
             LOG.warn(
-                    "a connection from {} is refused: {} are open, {} of them from there; {} were refused so far",
+                    "a connection from {} is refused: {} are open, {} of them from there; {} were refused so far ({})",
                     address.getHostAddress(),
                     openInAll,
                     ofAddress,
-                    refused);
+                    refused,
+                    hint);
         }
     }
 }

@@ -5,6 +5,7 @@ import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;
 import io.raftlog.protocol.Refusal;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -19,6 +20,7 @@ public final class AlterTopicHandler {
     /**
      * @param partitions the new number; 0: no change
      * @param dryRun check only
+     * @param assignments the nodes of each new partition, the preferred leader first; empty: the cluster chooses them
      */
     public record TopicChange(
             String name,
@@ -26,7 +28,18 @@ public final class AlterTopicHandler {
             Set<String> unsetConfigs,
             int partitions,
             boolean acceptKeyOrderBreak,
-            boolean dryRun) {}
+            boolean dryRun,
+            List<List<Integer>> assignments) {
+        public TopicChange(
+                String name,
+                Map<String, String> setConfigs,
+                Set<String> unsetConfigs,
+                int partitions,
+                boolean acceptKeyOrderBreak,
+                boolean dryRun) {
+            this(name, setConfigs, unsetConfigs, partitions, acceptKeyOrderBreak, dryRun, List.of());
+        }
+    }
 
     private final MetadataAccess metadata;
     private final TopicDescriber describer;
@@ -53,7 +66,12 @@ public final class AlterTopicHandler {
 
     private CompletableFuture<Answer<TopicStatus>> alter(RegisteredTopic topic, TopicChange asked) {
         var command = new MetadataCommand.AlterTopic(
-                topic.id(), asked.setConfigs(), asked.unsetConfigs(), asked.partitions(), asked.acceptKeyOrderBreak());
+                topic.id(),
+                asked.setConfigs(),
+                asked.unsetConfigs(),
+                asked.partitions(),
+                asked.acceptKeyOrderBreak(),
+                asked.assignments());
         return (asked.dryRun() ? metadata.dryRun(command) : metadata.change(command)).thenApply(answer -> {
             if (answer instanceof Answer.Given<MetadataImage> image) {
                 return image.value()

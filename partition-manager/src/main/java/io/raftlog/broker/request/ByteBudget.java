@@ -25,6 +25,15 @@ public final class ByteBudget {
         return false;
     }
 
+    /** Counts {@code bytes} that are held already, also beyond the capacity. */
+    void take(long bytes) {
+        taken.addAndGet(bytes);
+    }
+
+    long capacity() {
+        return capacity;
+    }
+
     public void giveBack(long bytes) {
         taken.addAndGet(-bytes);
     }

@@ -6,6 +6,7 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -22,9 +23,20 @@ public final class CreateTopicHandler {
      * @param partitions 0: the cluster's default
      * @param replicationFactor 0: the cluster's default
      * @param dryRun check only
+     * @param assignments the nodes of each partition, the preferred leader first; empty: the cluster chooses them
      */
     public record NewTopic(
-            String name, int partitions, int replicationFactor, Map<String, String> configs, boolean dryRun) {}
+            String name,
+            int partitions,
+            int replicationFactor,
+            Map<String, String> configs,
+            boolean dryRun,
+            List<List<Integer>> assignments) {
+        public NewTopic(
+                String name, int partitions, int replicationFactor, Map<String, String> configs, boolean dryRun) {
+            this(name, partitions, replicationFactor, configs, dryRun, List.of());
+        }
+    }
 
     /** For topics whose request does not say. */
     public record Defaults(int partitions, int replicationFactor) {}
@@ -63,7 +75,8 @@ public final class CreateTopicHandler {
                 asked.partitions() == 0 ? defaults.partitions() : asked.partitions(),
                 asked.replicationFactor() == 0 ? defaults.replicationFactor() : asked.replicationFactor(),
                 asked.configs(),
-                clock.millis());
+                clock.millis(),
+                asked.assignments());
         return (asked.dryRun() ? metadata.dryRun(command) : metadata.change(command))
                 .thenApply(answer -> describe(answer, command));
     }

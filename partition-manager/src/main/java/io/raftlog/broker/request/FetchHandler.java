@@ -69,9 +69,30 @@ public final class FetchHandler {
     /**
      * Finds records and leaves them in their files. Cancel the future when the caller is gone. The receiver of the reply
      * closes it.
+     *
+     * <p>The limits are Kafka's (KIP-74): partitions are served in the order of the request, and only the first batch of the
+     * reply may exceed a limit.
      */
     public CompletableFuture<FetchReply<StoredBatches>> find(FetchRequest request) {
-        return handle(request, FetchHandler::prefetched);
+        return handle(
+                request,
+                new FetchRound.Order(isLimitedByNode(request) ? anyOf(request) : 0, true),
+                FetchHandler::prefetched);
+    }
+
+    /** Then a client would not expect to miss partitions, and may ask in the same order each time. */
+    private boolean isLimitedByNode(FetchRequest request) {
+        long wanted = request.targets().stream()
+                .mapToLong(target -> Math.min(target.maxBytes(), FetchRound.MOST_OF_ONE_PARTITION))
+                .sum();
+        return Math.min(request.maxBytes(), wanted) > maxBytes;
+    }
+
+    /** A partition to begin with: if the response has room for only one, all of them get their turn. */
+    private int anyOf(FetchRequest request) {
+        return request.targets().isEmpty()
+                ? 0
+                : random.nextInt(request.targets().size());
     }
 
     /** The thread that sends them serves other clients, too, and must not wait for a disk. */
@@ -90,6 +111,7 @@ public final class FetchHandler {
 
     /**
      * As {@link #find}, for our own clients: reads the records into memory, without those of open and aborted transactions.
+     * Any partition may come first, and each returns at least one batch while the reply has room.
      * Refused as BUSY if these requests hold as much as they may.
      */
     public CompletableFuture<FetchReply<ByteBuffer>> read(FetchRequest request) {
@@ -100,6 +122,7 @@ public final class FetchHandler {
                         request.maxBytes(),
                         request.targets(),
                         Isolation.READ_COMMITTED),
+                new FetchRound.Order(anyOf(request), false),
                 this::readAll);
     }
 
@@ -140,7 +163,7 @@ public final class FetchHandler {
     }
 
     private <B> CompletableFuture<FetchReply<B>> handle(
-            FetchRequest request, Function<FetchReply<StoredBatches>, FetchReply<B>> delivery) {
+            FetchRequest request, FetchRound.Order order, Function<FetchReply<StoredBatches>, FetchReply<B>> delivery) {
         Optional<Refusal> refusal = gate.refusal().or(() -> check(request));
         if (refusal.isPresent()) {
             return CompletableFuture.completedFuture(refuseAll(
@@ -156,12 +179,8 @@ public final class FetchHandler {
                 mostBytes,
                 request.targets(),
                 request.isolation());
-        // The first partition varies: if the response has room for only one, all of them get their turn.
-        int first = bounded.targets().isEmpty()
-                ? 0
-                : random.nextInt(bounded.targets().size());
         CompletableFuture<FetchReply<B>> reply =
-                new PendingFetch<>(bounded, first, routing, delivery, executor).start(timer);
+                new PendingFetch<>(bounded, order, routing, delivery, executor).start(timer);
         // Not a future that follows it: the caller cancels this one.
         reply.thenAccept(this::count);
         return reply;

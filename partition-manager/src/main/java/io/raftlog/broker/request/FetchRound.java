@@ -32,8 +32,16 @@ final class FetchRound {
      */
     static final int MOST_OF_ONE_PARTITION = (2 << 20) - 64;
 
+    /**
+     * How the partitions share the room in a reply.
+     *
+     * @param first the place in the request of the partition that is looked at first
+     * @param strict whether a partition is passed over if its first batch is above a limit, unless the reply is still empty
+     */
+    record Order(int first, boolean strict) {}
+
     private final FetchRequest request;
-    private final int first;
+    private final Order order;
     private final Routing routing;
     /** By position in the request. */
     private final SortedMap<Integer, CompletableFuture<Fetched<StoredBatches>>> answers = new TreeMap<>();
@@ -45,16 +53,16 @@ final class FetchRound {
 
     private record Seen(LocalPartition partition, long end) {}
 
-    FetchRound(FetchRequest request, int first, Routing routing) {
+    FetchRound(FetchRequest request, Order order, Routing routing) {
         this.request = request;
-        this.first = first;
+        this.order = order;
         this.routing = routing;
     }
 
     void look() {
         int count = request.targets().size();
         for (int turn = 0; turn < count; turn++) {
-            int place = (first + turn) % count;
+            int place = (order.first() + turn) % count;
             FetchRequest.Target target = request.targets().get(place);
             answers.put(
                     place,
@@ -98,13 +106,14 @@ final class FetchRound {
     }
 
     private CompletableFuture<Fetched<StoredBatches>> find(LocalPartition partition, FetchRequest.Target target) {
-        int left = Math.max(0, request.maxBytes() - bytes);
-        FetchResult result = partition.fetch(
-                target.offset(),
-                Math.min(MOST_OF_ONE_PARTITION, Math.min(left, target.maxBytes())),
-                request.isolation());
+        int limit = Math.min(Math.max(0, request.maxBytes() - bytes), target.maxBytes());
+        FetchResult result =
+                partition.fetch(target.offset(), Math.min(MOST_OF_ONE_PARTITION, limit), request.isolation());
         if (result instanceof FetchResult.Fetched fetched) {
-            bytes += fetched.batches().sizeInBytes();
+            boolean passedOver =
+                    order.strict() && bytes > 0 && fetched.batches().sizeInBytes() > limit;
+            StoredBatches batches = passedOver ? StoredBatches.NONE : fetched.batches();
+            bytes += batches.sizeInBytes();
             found.add(fetched.batches());
             seen.add(new Seen(
                     partition,
@@ -113,11 +122,11 @@ final class FetchRound {
                             : fetched.highWatermark()));
             return CompletableFuture.completedFuture(new Fetched<>(
                     target.partition(),
-                    Answer.of(fetched.batches()),
+                    Answer.of(batches),
                     fetched.highWatermark(),
                     fetched.logStartOffset(),
                     fetched.lastStableOffset(),
-                    fetched.aborted()));
+                    passedOver ? List.of() : fetched.aborted()));
         }
         if (result instanceof FetchResult.Refused no) {
             refused = true;

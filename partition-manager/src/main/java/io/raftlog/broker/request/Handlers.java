@@ -19,4 +19,5 @@ public record Handlers(
         CompactionHandler compaction,
         MembershipHandler membership,
         ClusterLevelHandler clusterLevel,
+        QuorumHandler quorum,
         NodeMeter meter) {}

@@ -64,7 +64,7 @@ public final class MetadataAccess {
     }
 
     /** {@link #caughtUp()}, or the reason why it failed. */
-    CompletableFuture<Answer<MetadataImage>> freshImage() {
+    public CompletableFuture<Answer<MetadataImage>> freshImage() {
         return caughtUp()
                 .handle((image, failure) -> image == null
                         ? Answer.refused(unavailable("nothing was changed, and", failure))
@@ -115,7 +115,7 @@ public final class MetadataAccess {
     }
 
     /** Proposes a change and answers once this node's own image shows it. */
-    CompletableFuture<Answer<MetadataImage>> change(MetadataCommand command) {
+    public CompletableFuture<Answer<MetadataImage>> change(MetadataCommand command) {
         return propose(command).thenCompose(answer -> {
             if (answer instanceof Answer.Refused<MetadataReply> refused) {
                 return CompletableFuture.completedFuture(refused.as());

@@ -1,5 +1,7 @@
 package io.raftlog.broker.request;
 
+import io.raftlog.partition.Isolation;
+
 /**
  * A position in a partition whose offset is to be found.
  *
@@ -15,9 +17,13 @@ public sealed interface OffsetPosition {
     /** Where readers of committed records have to stop. */
     record LastStable() implements OffsetPosition {}
 
-    /** The first record with this timestamp or a later one. */
-    record AtTime(long timestampMs) implements OffsetPosition {}
+    /** The first record with this timestamp or a later one, if a reader with this isolation can reach it. */
+    record AtTime(long timestampMs, Isolation isolation) implements OffsetPosition {
+        public AtTime(long timestampMs) {
+            this(timestampMs, Isolation.READ_UNCOMMITTED);
+        }
+    }
 
-    /** The first record with the largest timestamp. */
-    record LargestTimestamp() implements OffsetPosition {}
+    /** The first record with the largest timestamp, if a reader with this isolation can reach it. */
+    record LargestTimestamp(Isolation isolation) implements OffsetPosition {}
 }

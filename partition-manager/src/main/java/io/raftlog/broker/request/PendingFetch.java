@@ -16,7 +16,7 @@ import java.util.function.Function;
  */
 final class PendingFetch<B> {
     private final FetchRequest request;
-    private final int first;
+    private final FetchRound.Order order;
     private final Routing routing;
     private final Function<FetchReply<StoredBatches>, FetchReply<B>> delivery;
     private final Executor executor;
@@ -25,17 +25,16 @@ final class PendingFetch<B> {
     private volatile Runnable wake = () -> {};
 
     /**
-     * @param first the partition of the request that is looked at first
      * @param delivery makes the reply from what was found, on the executor
      */
     PendingFetch(
             FetchRequest request,
-            int first,
+            FetchRound.Order order,
             Routing routing,
             Function<FetchReply<StoredBatches>, FetchReply<B>> delivery,
             Executor executor) {
         this.request = request;
-        this.first = first;
+        this.order = order;
         this.routing = routing;
         this.delivery = delivery;
         this.executor = executor;
@@ -62,7 +61,7 @@ final class PendingFetch<B> {
         if (reply.isDone()) {
             return;
         }
-        FetchRound round = new FetchRound(request, first, routing);
+        FetchRound round = new FetchRound(request, order, routing);
         try {
             round.look();
         } catch (RuntimeException | Error e) {

@@ -1,24 +1,26 @@
 package io.raftlog.broker.request;
 
 import io.raftlog.broker.liveness.ClusterClock;
-import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.record.BatchRules;
 import io.raftlog.record.CorruptBatchException;
 import io.raftlog.record.RecordBatch;
-import io.raftlog.record.RecordBatchValidator;
-import io.raftlog.record.RecordBatchValidator.Depth;
+import io.raftlog.record.RecordBatchValidator.Result;
+import io.raftlog.record.RecordBatchValidator.Valid;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
  * Appends record batches. Everything that can be wrong with a batch is checked before it is proposed.
@@ -40,15 +42,18 @@ public final class ProduceHandler {
 
     private final Routing routing;
     private final ByteBudget inFlight;
+    private final InFlightLimit limit;
     private final ServingGate gate;
     private final Supplier<Optional<Refusal>> full;
+    private final BatchValidation validation;
     private final PendingAppends appends;
     private final OpenTransactions transactions;
     private final ClusterClock clock;
     private final NodeMeter meter;
 
     /**
-     * @param inFlight bytes of batches that are not yet answered, over all partitions
+     * @param inFlight bytes of batches that are not yet answered, over all partitions; its capacity limits those of
+     *     raftlog's own clients
      * @param full why this node refuses new records although it leads; empty if it takes them
      */
     public ProduceHandler(
@@ -56,14 +61,17 @@ public final class ProduceHandler {
             ByteBudget inFlight,
             ServingGate gate,
             Supplier<Optional<Refusal>> full,
+            BatchValidation validation,
             PendingAppends appends,
             OpenTransactions transactions,
             ClusterClock clock,
             NodeMeter meter) {
         this.routing = routing;
         this.inFlight = inFlight;
+        this.limit = new InFlightLimit(inFlight.capacity());
         this.gate = gate;
         this.full = full;
+        this.validation = validation;
         this.appends = appends;
         this.transactions = transactions;
         this.clock = clock;
@@ -71,14 +79,51 @@ public final class ProduceHandler {
     }
 
     /**
+     * Appends batches of raftlog's own producers, which have sequence numbers. All are refused as BUSY if too much is in
+     * flight.
+     *
      * @param batches each exactly one batch, which must not change until its future completes
      * @return a future for each; one may be refused and another appended
      */
     public List<CompletableFuture<Answer<AppendResult.Appended>>> handle(PartitionId id, List<ByteBuffer> batches) {
-        return batches.stream().anyMatch(ProduceHandler::isTransactional)
+        return withinLimit(id, batches, () -> handle(id, batches, new AppendOrder()));
+    }
+
+    /**
+     * As {@link #handle(PartitionId, List)}, for producers that may have no sequence numbers. No batch is refused for lack
+     * of room: the caller limits what is in flight, by not reading more.
+     *
+     * @param order of the connection from which the batches come
+     */
+    public List<CompletableFuture<Answer<AppendResult.Appended>>> handle(
+            PartitionId id, List<ByteBuffer> batches, AppendOrder order) {
+        // Sequence numbers keep the order by themselves, and a fence would only delay the retries.
+        AppendOrder fences = batches.stream().allMatch(batch -> matches(batch, header -> header.producerId() >= 0))
+                ? new AppendOrder()
+                : order;
+        return batches.stream().anyMatch(batch -> matches(batch, RecordBatch::isTransactional))
                 // One by one: each belongs to a transaction that its producer has open at this moment.
-                ? batches.stream().map(batch -> handle(id, batch)).toList()
-                : handle(id, batches, LocalPartition::append, Origin.PRODUCER);
+                ? batches.stream().map(batch -> handle(id, batch, fences)).toList()
+                : handle(id, batches, LocalPartition::append, Origin.PRODUCER, fences);
+    }
+
+    private List<CompletableFuture<Answer<AppendResult.Appended>>> withinLimit(
+            PartitionId id,
+            List<ByteBuffer> batches,
+            Supplier<List<CompletableFuture<Answer<AppendResult.Appended>>>> append) {
+        long bytes = batches.stream().mapToLong(ByteBuffer::remaining).sum();
+        Optional<Refusal> busy = limit.tryAcquire(id, bytes);
+        if (busy.isPresent()) {
+            return Collections.nCopies(batches.size(), CompletableFuture.completedFuture(Answer.refused(busy.get())));
+        }
+        List<CompletableFuture<Answer<AppendResult.Appended>>> answers = List.of();
+        try {
+            answers = append.get();
+            return answers;
+        } finally {
+            CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
+                    .whenComplete((done, failure) -> limit.release(id, bytes));
+        }
     }
 
     /**
@@ -94,8 +139,8 @@ public final class ProduceHandler {
                     batches.size() + " batches in one request, not 1 to " + MOST_COPIES,
                     ""));
         }
-        List<CompletableFuture<Answer<AppendResult.Appended>>> answers =
-                handle(id, batches, LocalPartition::append, Origin.COPY);
+        List<CompletableFuture<Answer<AppendResult.Appended>>> answers = withinLimit(
+                id, batches, () -> handle(id, batches, LocalPartition::append, Origin.COPY, new AppendOrder()));
         return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .thenApply(done -> {
                     int last = answers.size() - 1;
@@ -113,17 +158,18 @@ public final class ProduceHandler {
                 });
     }
 
-    private static boolean isTransactional(ByteBuffer batch) {
+    private static boolean matches(ByteBuffer batch, Predicate<RecordBatch> header) {
         try {
-            return RecordBatch.of(batch).isTransactional();
+            return header.test(RecordBatch.of(batch));
         } catch (CorruptBatchException e) {
             return false;
         }
     }
 
-    private CompletableFuture<Answer<AppendResult.Appended>> handle(PartitionId id, ByteBuffer bytes) {
-        if (!isTransactional(bytes)) {
-            return handle(id, List.of(bytes), LocalPartition::append, Origin.PRODUCER)
+    private CompletableFuture<Answer<AppendResult.Appended>> handle(
+            PartitionId id, ByteBuffer bytes, AppendOrder order) {
+        if (!matches(bytes, RecordBatch::isTransactional)) {
+            return handle(id, List.of(bytes), LocalPartition::append, Origin.PRODUCER, order)
                     .get(0);
         }
         RecordBatch batch = RecordBatch.of(bytes);
@@ -131,37 +177,51 @@ public final class ProduceHandler {
                 .number(batch.producerId(), batch.producerEpoch(), id)
                 .thenCompose(number -> number instanceof Answer.Refused<Long> refused
                         ? CompletableFuture.completedFuture(refused.as())
-                        : handle(id, bytes, ((Answer.Given<Long>) number).value()));
+                        : handle(id, bytes, ((Answer.Given<Long>) number).value(), order));
     }
 
-    private CompletableFuture<Answer<AppendResult.Appended>> handle(PartitionId id, ByteBuffer batch, long number) {
+    private CompletableFuture<Answer<AppendResult.Appended>> handle(
+            PartitionId id, ByteBuffer batch, long number, AppendOrder order) {
         return handle(
                         id,
                         List.of(batch),
                         (partition, batches) -> batches.stream()
                                 .map(one -> partition.append(one, number))
                                 .toList(),
-                        Origin.TRANSACTION)
+                        Origin.PRODUCER,
+                        order)
                 .get(0);
     }
 
     private List<CompletableFuture<Answer<AppendResult.Appended>>> handle(
-            PartitionId id, List<ByteBuffer> batches, PendingAppends.Append append, Origin origin) {
+            PartitionId id, List<ByteBuffer> batches, PendingAppends.Append append, Origin origin, AppendOrder order) {
         Optional<Refusal> closed =
                 gate.refusal().or(() -> origin == Origin.COPY ? routing.upgrading() : Optional.empty());
-        if (closed.isPresent()) {
-            return Collections.nCopies(batches.size(), CompletableFuture.completedFuture(Answer.refused(closed.get())));
-        }
         LocalPartition partition = routing.find(id).orElse(null);
-        if (partition == null) {
-            return Collections.nCopies(batches.size(), routing.notHere(id));
+        if (closed.isPresent() || partition == null) {
+            CompletableFuture<Answer<AppendResult.Appended>> refused = closed.isPresent()
+                    ? CompletableFuture.completedFuture(Answer.refused(closed.get()))
+                    : routing.notHere(id);
+            return order.append(id, batches.size(), () -> Collections.nCopies(batches.size(), refused));
         }
         Optional<Refusal> noSpace = full.get().filter(refusal -> leads(partition));
-        Optional<RegisteredTopic> topic = routing.topic(id);
-        List<Admission> admissions = batches.stream()
-                .map(batch -> admit(topic, batch, noSpace, origin))
-                .toList();
-        return append(partition, admissions, append);
+        // By the cluster's clock: a wrong clock of this node must not make it refuse all records.
+        BatchRules rules = routing.topic(id)
+                .map(topic -> topic.batchRules(clock.millis(), clock.laterMillis()))
+                .orElseGet(() -> BatchRules.upTo(RecordBatch.MAX_BYTES));
+        boolean stamped = origin != Origin.COPY && rules.logAppendTime();
+        BatchValidation.Next<Answer<AppendResult.Appended>> next = (sent, results) -> order.append(
+                id,
+                sent.size(),
+                () -> append(
+                        partition,
+                        IntStream.range(0, sent.size())
+                                .mapToObj(i -> admit(sent.get(i), results.get(i), noSpace, stamped))
+                                .toList(),
+                        append));
+        return origin == Origin.COPY
+                ? validation.validateCopies(id, batches, next)
+                : order.track(id, validation.validate(id, batches, rules, next));
     }
 
     /** Bytes of batches that are not yet answered. */
@@ -171,7 +231,6 @@ public final class ProduceHandler {
 
     private enum Origin {
         PRODUCER,
-        TRANSACTION,
         COPY
     }
 
@@ -190,53 +249,23 @@ public final class ProduceHandler {
         }
     }
 
-    /** Reserves memory for each admitted batch. */
-    private Admission admit(
-            Optional<RegisteredTopic> topic, ByteBuffer batch, Optional<Refusal> noSpace, Origin origin) {
-        Optional<Refusal> refusal = check(topic, batch, origin).or(() -> noSpace);
-        boolean timed = refusal.isEmpty() && origin != Origin.COPY;
-        Optional<Refusal> untimely = timed ? checkTimestamps(topic, batch) : Optional.empty();
-        if (refusal.isEmpty() && untimely.isEmpty() && !inFlight.tryTake(batch.remaining())) {
-            refusal = Optional.of(new Refusal(
-                    ErrorCode.BUSY,
-                    "this node holds as many unanswered bytes of producers as it may",
-                    "try again shortly; the limit is max.in.flight.bytes"));
+    /** Counts each admitted batch as in flight. */
+    private Admission admit(ByteBuffer sent, Result result, Optional<Refusal> noSpace, boolean stamped) {
+        Optional<Refusal> untimely = result.refusal().filter(why -> why.code() == ErrorCode.INVALID_TIMESTAMP);
+        Optional<Refusal> refusal = result.refusal().or(() -> noSpace);
+        ByteBuffer batch = result instanceof Valid valid ? valid.batch() : sent;
+        if (refusal.isEmpty()) {
+            inFlight.take(batch.remaining());
         }
-        boolean stamped = timed
-                && refusal.isEmpty()
-                && topic.filter(RegisteredTopic::hasLogAppendTime).isPresent();
         return new Admission(
-                stamped ? RecordBatch.of(batch).withLogAppendTime(clock.millis()) : batch, refusal, untimely);
+                stamped && refusal.isEmpty() ? RecordBatch.of(batch).withLogAppendTime(clock.millis()) : batch,
+                refusal,
+                untimely);
     }
 
     /** A replica that does not lead refuses with NOT_LEADER instead: the leader's disk may have space. */
     private static boolean leads(LocalPartition partition) {
         return partition.status().filter(PartitionReplica.Status::leader).isPresent();
-    }
-
-    private static Optional<Refusal> check(Optional<RegisteredTopic> topic, ByteBuffer batch, Origin origin) {
-        if (origin == Origin.COPY) {
-            return RecordBatchValidator.checkCopy(batch);
-        }
-        boolean transactional = origin == Origin.TRANSACTION;
-        int maxBatchBytes = topic.map(RegisteredTopic::maxMessageBytes).orElse(RecordBatch.MAX_BYTES);
-        if (topic.filter(it -> it.isCompacted() || it.timestampLimits().limitAge())
-                .isEmpty()) {
-            // Compressed records are stored as they arrive, and not decompressed here.
-            return RecordBatchValidator.check(
-                    batch, maxBatchBytes, Depth.PLAIN_RECORDS, RecordBatch.MAX_UNCOMPRESSED_BYTES, transactional);
-        }
-        return RecordBatchValidator.check(
-                        batch, maxBatchBytes, Depth.ALL_RECORDS, RecordBatch.MAX_UNCOMPRESSED_BYTES, transactional)
-                .or(() -> topic.filter(RegisteredTopic::isCompacted)
-                        .flatMap(compacted ->
-                                RecordBatchValidator.checkKeys(batch, RecordBatch.MAX_UNCOMPRESSED_BYTES)));
-    }
-
-    /** By the cluster's clock: a wrong clock of this node must not make it refuse all records. */
-    private Optional<Refusal> checkTimestamps(Optional<RegisteredTopic> topic, ByteBuffer batch) {
-        return topic.flatMap(it ->
-                it.timestampLimits().check(it.name(), RecordBatch.of(batch), clock.millis(), clock.laterMillis()));
     }
 
     private List<CompletableFuture<Answer<AppendResult.Appended>>> append(

@@ -69,6 +69,13 @@ public record ReplicaCapacity(int replicas, String limit) {
                 .orElseThrow();
     }
 
+    /** This capacity, or the node's setting if that is lower. */
+    public ReplicaCapacity atMost(int maxReplicas) {
+        return maxReplicas < replicas
+                ? new ReplicaCapacity(maxReplicas, maxReplicas + " replicas (max.replicas in its configuration)")
+                : this;
+    }
+
     private static int atLeastOne(long replicas) {
         return (int) Math.max(1, Math.min(Integer.MAX_VALUE, replicas));
     }

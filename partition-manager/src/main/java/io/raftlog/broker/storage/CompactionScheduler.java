@@ -2,6 +2,7 @@ package io.raftlog.broker.storage;
 
 import io.raftlog.log.CleaningStoppedException;
 import io.raftlog.log.CompactionPolicy;
+import io.raftlog.log.LogClosedException;
 import io.raftlog.log.compaction.LogCleaner;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
@@ -115,16 +116,17 @@ final class CompactionScheduler {
             LogCleaner made = cleaner == null ? newCleaner.get() : cleaner;
             cleaner = made;
             candidate.maintainer().compact(made, candidate.work(), nowMs);
-        } catch (CleaningStoppedException e) {
-            LOG.info("compaction of {} ended early: {}", candidate.name(), e.getMessage());
-            failedUntilMs.put(candidate.id(), nowMs + rest.toMillis());
         } catch (IOException | RuntimeException e) {
             failed(candidate.name(), candidate.id(), nowMs, e);
         }
     }
 
     private void failed(String name, PartitionId id, long nowMs, Exception failure) {
-        LOG.error("{} cannot be compacted; will try again in {} s", name, rest.toSeconds(), failure);
+        if (failure instanceof CleaningStoppedException || failure instanceof LogClosedException) {
+            LOG.info("compaction of {} ended early: {}", name, failure.getMessage());
+        } else {
+            LOG.error("{} cannot be compacted; will try again in {} s", name, rest.toSeconds(), failure);
+        }
         failedUntilMs.put(id, nowMs + rest.toMillis());
     }
 }

@@ -12,6 +12,9 @@ import org.apache.kafka.common.config.TopicConfig;
 
 /** Converts topic settings into the policies of partition logs. */
 public final class LogPolicies {
+    /** Positions in a segment are ints; this leaves room to add the length of a read to one. */
+    private static final int MAX_SEGMENT_BYTES = 1 << 30;
+
     private LogPolicies() {}
 
     /** The defaults for topic settings in a node's configuration. */
@@ -24,7 +27,7 @@ public final class LogPolicies {
     static LogPolicy of(RegisteredTopic topic, Map<String, String> nodeDefaults) {
         Map<String, Object> values = TopicConfigs.values(topic.effectiveConfigs(nodeDefaults));
         return new LogPolicy(
-                (Integer) value(values, TopicConfig.SEGMENT_BYTES_CONFIG),
+                Math.min((Integer) value(values, TopicConfig.SEGMENT_BYTES_CONFIG), MAX_SEGMENT_BYTES),
                 (Long) value(values, TopicConfig.SEGMENT_MS_CONFIG),
                 topic.hasRetention() ? Optional.of(retention(values)) : Optional.empty(),
                 topic.isCompacted() ? Optional.of(compaction(values)) : Optional.empty());
@@ -33,7 +36,7 @@ public final class LogPolicies {
     private static RetentionPolicy retention(Map<String, Object> values) {
         return new RetentionPolicy(
                 (Long) value(values, TopicConfig.RETENTION_MS_CONFIG),
-                (Long) value(values, TopicConfig.RETENTION_BYTES_CONFIG),
+                Math.max((Long) value(values, TopicConfig.RETENTION_BYTES_CONFIG), -1),
                 (Long) value(values, TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG));
     }
 

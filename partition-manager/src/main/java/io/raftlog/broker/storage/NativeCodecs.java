@@ -1,5 +1,7 @@
 package io.raftlog.broker.storage;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.raftlog.broker.request.StatusNotice;
 import io.raftlog.common.FileTree;
 import io.raftlog.protocol.ErrorCode;
@@ -7,20 +9,27 @@ import io.raftlog.record.CodecUnavailableException;
 import io.raftlog.record.CompressionCodec;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Compression codecs unpack their native libraries into {@code java.io.tmpdir}. Hardened containers often allow no
- * execution from there; then a directory of the node is used.
+ * execution from there; then a directory of the node is used. Snappy and LZ4 delete their files only when the JVM
+ * exits normally, so they are deleted here as soon as they are loaded.
  */
 public final class NativeCodecs {
     private static final Logger LOG = LoggerFactory.getLogger(NativeCodecs.class);
     /** The properties of zstd-jni and snappy-java for the directory. */
     private static final List<String> SETTINGS = List.of("ZstdTempFolder", "org.xerial.snappy.tempdir");
+
+    /** A library that a codec has unpacked, at the end of a line of {@code /proc/self/maps}. */
+    private static final Pattern UNPACKED = Pattern.compile("/.*/(snappy-[^/]*-libsnappyjava|liblz4-java-\\d+)\\.so$");
 
     private NativeCodecs() {}
 
@@ -31,9 +40,27 @@ public final class NativeCodecs {
      * @return a notice for each codec that does not work
      */
     public static List<StatusNotice> prepare(int nodeId, Path own) {
-        if (mayExecuteIn(Path.of(System.getProperty("java.io.tmpdir", "/tmp")))) {
-            return List.of();
+        if (!mayExecuteIn(Path.of(System.getProperty("java.io.tmpdir", "/tmp")))) {
+            unpackInto(own);
         }
+        List<StatusNotice> unusable = new ArrayList<>();
+        for (CompressionCodec codec : CompressionCodec.values()) {
+            try {
+                codec.requireUsable();
+            } catch (CodecUnavailableException e) {
+                LOG.warn("{} ({})", e.getMessage(), CodecUnavailableException.HINT, e);
+                unusable.add(new StatusNotice(
+                        ErrorCode.UNSUPPORTED_BATCH,
+                        "node " + nodeId + ": " + e.getMessage() + "; it refuses such batches",
+                        CodecUnavailableException.HINT,
+                        false));
+            }
+        }
+        deleteLoadedLibraries();
+        return unusable;
+    }
+
+    private static void unpackInto(Path own) {
         try {
             // Left behind by a process that was killed.
             FileTree.delete(own);
@@ -44,20 +71,21 @@ public final class NativeCodecs {
         } catch (IOException e) {
             LOG.warn("cannot make {} for the codecs' libraries", own, e);
         }
-        List<StatusNotice> unusable = new ArrayList<>();
-        for (CompressionCodec codec : CompressionCodec.values()) {
-            try {
-                codec.requireUsable();
-            } catch (CodecUnavailableException e) {
-                LOG.warn("{} ({})", e.getMessage(), CodecUnavailableException.HINT, e);
-                unusable.add(new StatusNotice(
-                        ErrorCode.UNSUPPORTED_BATCH,
-                        "node " + nodeId + ": " + e.getMessage() + "; it refuses such batches for compacted topics",
-                        CodecUnavailableException.HINT,
-                        false));
+    }
+
+    /** A mapped file stays usable without its name. Only Linux tells which files these are. */
+    private static void deleteLoadedLibraries() {
+        Path maps = Path.of("/proc/self/maps");
+        try {
+            for (String line : Files.exists(maps) ? Files.readAllLines(maps, ISO_8859_1) : List.<String>of()) {
+                Matcher library = UNPACKED.matcher(line);
+                if (library.find()) {
+                    Files.deleteIfExists(Path.of(library.group()));
+                }
             }
+        } catch (IOException | InvalidPathException e) {
+            LOG.warn("cannot delete the codecs' libraries; they stay behind if this process is killed", e);
         }
-        return unusable;
     }
 
     /** Tests this without loading a library: on a file system mounted noexec the kernel refuses. */

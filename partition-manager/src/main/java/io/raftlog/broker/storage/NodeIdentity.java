@@ -19,8 +19,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Properties;
 import java.util.UUID;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Which node a data directory belongs to.
@@ -30,17 +28,8 @@ import org.slf4j.LoggerFactory;
  * @param foundingNodes the first members of the metadata group; the groups in the directory use these addresses
  */
 record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMember> foundingNodes) {
-    /**
-     * The format of the directory. A newer one is refused; an older one is opened and becomes this one.
-     * <ul>
-     * <li>1: Raft logs begin with their first entry
-     * <li>2: entries below a checkpoint may be missing from the Raft log, and marks and notes of clean stops say how
-     * far it reaches; an older version would lose entries
-     * </ul>
-     */
-    static final int FORMAT = 2;
-
-    private static final Logger LOG = LoggerFactory.getLogger(NodeIdentity.class);
+    /** The format of the directory. Any other is refused: its Raft logs could be applied differently. */
+    static final int FORMAT = 3;
 
     static final String FILE = "node.identity";
 
@@ -48,13 +37,8 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
     static NodeIdentity readOrWrite(Path directory, NodeConfig config) throws IOException, NodeStartException {
         Path file = directory.resolve(FILE);
         if (Files.exists(file)) {
-            Properties properties = load(file);
-            NodeIdentity identity = read(file, properties);
+            NodeIdentity identity = read(file, load(file));
             identity.refuseIfNotOf(config, directory);
-            if (!String.valueOf(FORMAT).equals(properties.getProperty("format"))) {
-                LOG.info("{} is of an older format; from now on only this raftlog and later ones open it", directory);
-                identity.write(directory, file);
-            }
             return identity;
         }
         if (Files.exists(directory.resolve("raft")) || Files.exists(directory.resolve("partitions"))) {
@@ -83,10 +67,13 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
     private static NodeIdentity read(Path file, Properties properties) throws NodeStartException {
         try {
             int format = Integer.parseInt(required(properties, "format"));
-            if (format > FORMAT) {
+            if (format != FORMAT) {
                 throw wrong(
                         file + " has format " + format + ", this version of raftlog understands " + FORMAT,
-                        "run the version that wrote it, or a later one");
+                        format > FORMAT
+                                ? "run the version that wrote it, or a later one"
+                                : "run `raftlog backup` with the version that wrote it, then `raftlog restore` into a new"
+                                        + " cluster; `raftlog local destroy` discards a local cluster");
             }
             return new NodeIdentity(
                     required(properties, "cluster.id"),

@@ -1,6 +1,5 @@
 package io.raftlog.broker.transaction;
 
-import io.raftlog.protocol.Names;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -9,7 +8,7 @@ import java.util.UUID;
  * transactions says whose they are.
  */
 public record MemberOfGroup(String groupId, UUID memberId) {
-    /** Not in any group id. */
+    /** Not in a member id, so the last one ends the group id. */
     private static final char BETWEEN = '/';
 
     String transactionalId() {
@@ -18,13 +17,15 @@ public record MemberOfGroup(String groupId, UUID memberId) {
 
     /** Empty for the id of another producer. */
     public static Optional<MemberOfGroup> of(String transactionalId) {
-        int end = transactionalId.indexOf(BETWEEN);
-        if (end < 0 || !Names.isName(transactionalId.substring(0, end))) {
+        int end = transactionalId.lastIndexOf(BETWEEN);
+        if (end <= 0) {
             return Optional.empty();
         }
         try {
             return Optional.of(new MemberOfGroup(
-                    transactionalId.substring(0, end), UUID.fromString(transactionalId.substring(end + 1))));
+                            transactionalId.substring(0, end), UUID.fromString(transactionalId.substring(end + 1))))
+                    // The parser also takes texts such as 1-2-3-4-5.
+                    .filter(member -> member.transactionalId().equals(transactionalId));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }

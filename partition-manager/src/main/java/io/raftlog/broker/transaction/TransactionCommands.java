@@ -26,6 +26,9 @@ public final class TransactionCommands {
     /** While the metadata group has no leader, clients ask again and again. */
     private static final int MOST_WAITING = 10 * MOST_IN_ONE;
 
+    /** Of the transactional ids in an entry, which may be long. */
+    private static final int MAX_ID_CHARACTERS = 256 << 10;
+
     static final long ANY = 0;
 
     private record Waiting(TransactionCommand command, long coordinator, CompletableFuture<TransactionReply> reply) {}
@@ -78,11 +81,14 @@ public final class TransactionCommands {
                 return;
             }
             coordinator = waiting.get(0).coordinator();
+            int characters = 0;
             // Past others: a producer waits for each answer, so its own commands keep their order.
-            for (Iterator<Waiting> all = waiting.iterator(); all.hasNext() && sent.size() < MOST_IN_ONE; ) {
+            for (Iterator<Waiting> all = waiting.iterator();
+                    all.hasNext() && sent.size() < MOST_IN_ONE && characters < MAX_ID_CHARACTERS; ) {
                 Waiting one = all.next();
                 if (one.coordinator() == coordinator) {
                     sent.add(one);
+                    characters += one.command().id().length();
                     all.remove();
                 }
             }

@@ -23,6 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -38,6 +40,8 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
      * refused after this time was late, or its producer has to abort the transaction.
      */
     private static final Duration BEHIND = Duration.ofSeconds(5);
+
+    private static final Duration USUALLY_BEHIND = Duration.ofMillis(100);
 
     /** A producer that writes to a partition. */
     private record Asked(long producerId, short epoch, PartitionId partition) {}
@@ -60,7 +64,7 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
     private final List<Waiting<?>> waiting = new CopyOnWriteArrayList<>();
     /** Completes once the latest batch has gone on: those after it must not overtake it. */
     private final Map<Asked, CompletableFuture<Answer<Long>>> last = new ConcurrentHashMap<>();
-    /** Partitions that are being added to transactions. */
+    /** Partitions that are being added to transactions, or verified. */
     private final Map<Asked, CompletableFuture<TransactionReply>> enlisting = new ConcurrentHashMap<>();
 
     /** @param executor continues with what has waited: the thread that changes the copy must not block */
@@ -110,6 +114,55 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
      * for that.
      */
     public void enlist(String transactionalId, long producerId, short epoch, Set<PartitionId> partitions) {
+        settle(
+                producerId,
+                epoch,
+                partitions,
+                missing -> enlist(new Enlist(transactionalId, producerId, epoch, missing, false, clock.millis())));
+    }
+
+    /**
+     * Refuses the waiting batches of a producer that adds partitions itself, unless it has added theirs (KIP-890).
+     *
+     * @param catchUp completes when this node's copy has all that was committed before the call
+     */
+    public void verify(
+            String transactionalId,
+            long producerId,
+            short epoch,
+            Set<PartitionId> partitions,
+            Supplier<CompletableFuture<?>> catchUp) {
+        settle(producerId, epoch, partitions, missing -> {
+            Supplier<TransactionReply> verdict = () -> images.transactions()
+                    .verify(
+                            transactionalId,
+                            producerId,
+                            epoch,
+                            open -> open.partitions().containsAll(missing));
+            // Catching up costs the metadata group an entry, and the copy usually follows by itself.
+            return waitUntil(
+                            () -> Optional.of(verdict.get()).filter(TransactionReply.Done.class::isInstance),
+                            USUALLY_BEHIND)
+                    .thenCompose(
+                            verified -> verified.map(CompletableFuture::completedFuture)
+                                    .orElseGet(
+                                            () -> catchUp.get()
+                                                    .handle(
+                                                            (done, failure) -> failure == null
+                                                                    ? verdict.get()
+                                                                    : new TransactionReply.Refused(
+                                                                            Refusal.of(
+                                                                                    ErrorCode.BUSY,
+                                                                                    "the transaction cannot be verified: the metadata group does not answer")))));
+        });
+    }
+
+    /** Asks about those partitions for which batches wait. A refusal is the answer to these batches. */
+    private void settle(
+            long producerId,
+            short epoch,
+            Set<PartitionId> partitions,
+            Function<Set<PartitionId>, CompletableFuture<TransactionReply>> question) {
         Set<Asked> missing = partitions.stream()
                 .map(partition -> new Asked(producerId, epoch, partition))
                 .filter(asked -> last.containsKey(asked) && !enlisting.containsKey(asked))
@@ -117,13 +170,8 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
         if (missing.isEmpty()) {
             return;
         }
-        CompletableFuture<TransactionReply> enlisted = enlist(new Enlist(
-                transactionalId,
-                producerId,
-                epoch,
-                missing.stream().map(Asked::partition).collect(Collectors.toSet()),
-                false,
-                clock.millis()));
+        CompletableFuture<TransactionReply> enlisted =
+                question.apply(missing.stream().map(Asked::partition).collect(Collectors.toSet()));
         missing.forEach(asked -> enlisting.put(asked, enlisted));
         enlisted.whenComplete((reply, failure) -> {
             look();
@@ -147,14 +195,13 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
      * @param coordinator as in {@link TransactionCommands#send(TransactionCommand, long)}
      */
     public CompletableFuture<TransactionReply> enlist(Enlist enlist, long coordinator) {
-        return waitUntil(() -> images.transactions()
-                                .find(enlist.id())
-                                .filter(before -> before.phase().ending()
-                                        || (before.producerId() == enlist.producerId()
-                                                && before.epoch() < enlist.epoch()))
-                                .isPresent()
-                        ? Optional.empty()
-                        : Optional.of(true))
+        // A copy that lacks the producer's epoch is behind, unless no such epoch was given out.
+        return waitWhile(
+                        enlist.id(),
+                        before -> before.producerId() == enlist.producerId() && before.epoch() < enlist.epoch(),
+                        USUALLY_BEHIND)
+                .thenCompose(current ->
+                        waitWhile(enlist.id(), before -> before.phase().ending(), BEHIND))
                 .thenCompose(ended -> commands.send(enlist, coordinator));
     }
 
@@ -198,20 +245,28 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
                 });
     }
 
+    private CompletableFuture<Optional<Boolean>> waitWhile(
+            String id, Predicate<Transaction> condition, Duration timeout) {
+        return waitUntil(
+                () -> images.transactions().find(id).filter(condition).isPresent()
+                        ? Optional.empty()
+                        : Optional.of(true),
+                timeout);
+    }
+
     private boolean isUnfinished(Transaction one) {
         return images.transactions()
                 .find(one.id())
-                .filter(now -> now.number() == one.number()
-                        && (now.phase() == Phase.ONGOING || now.phase().ending()))
+                .filter(now -> now.number() == one.number() && now.phase().unfinished())
                 .isPresent();
     }
 
-    /** The error for an unknown producer would tell a Kafka client that its records were deleted: it would go on. */
+    /** In the answer to a batch, an unknown producer would be one that the partition has forgotten. */
     private static Answer<Long> refused(TransactionReply.Refused refused) {
         Refusal refusal = refused.refusal();
         return Answer.refused(
                 refusal.code() == ErrorCode.UNKNOWN_PRODUCER
-                        ? Refusal.of(ErrorCode.INVALID_TRANSACTION_STATE, refusal.message())
+                        ? Refusal.of(ErrorCode.WRONG_TRANSACTIONAL_ID, refusal.message())
                         : refusal);
     }
 
@@ -232,6 +287,10 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
 
     /** @return the answer as soon as this node's copy has it; empty if it does not come */
     private <T> CompletableFuture<Optional<T>> waitUntil(Supplier<Optional<T>> question) {
+        return waitUntil(question, BEHIND);
+    }
+
+    private <T> CompletableFuture<Optional<T>> waitUntil(Supplier<Optional<T>> question, Duration timeout) {
         Waiting<T> one = new Waiting<>(question, new CompletableFuture<>());
         waiting.add(one);
         one.look();
@@ -239,7 +298,7 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
             waiting.remove(one);
             return one.answer();
         }
-        RequestTimer.Alarm alarm = timer.after(BEHIND, () -> one.answer().complete(Optional.empty()));
+        RequestTimer.Alarm alarm = timer.after(timeout, () -> one.answer().complete(Optional.empty()));
         return one.answer()
                 .whenCompleteAsync(
                         (done, failure) -> {
@@ -252,18 +311,18 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
     /** Empty if this node's copy does not tell, because it may be behind. It is never ahead. */
     private Optional<Answer<Long>> find(Asked asked) {
         CompletableFuture<TransactionReply> enlisted = enlisting.get(asked);
-        if (enlisted != null && enlisted.getNow(null) instanceof TransactionReply.Refused refused) {
-            return Optional.of(refused(refused));
-        }
         return images.transactions()
                 .ofProducer(asked.producerId())
-                .flatMap(transaction -> transaction.epoch() > asked.epoch()
+                .<Answer<Long>>flatMap(transaction -> transaction.epoch() > asked.epoch()
                         ? Optional.of(Answer.refused(stale(asked, transaction)))
                         : Optional.of(transaction)
                                 .filter(one -> one.phase() == Phase.ONGOING
                                         && one.epoch() == asked.epoch()
                                         && one.partitions().contains(asked.partition()))
-                                .map(one -> Answer.of(one.number())));
+                                .map(one -> Answer.of(one.number())))
+                .or(() -> enlisted != null && enlisted.getNow(null) instanceof TransactionReply.Refused refused
+                        ? Optional.of(refused(refused))
+                        : Optional.empty());
     }
 
     private static Refusal stale(Asked asked, Transaction transaction) {

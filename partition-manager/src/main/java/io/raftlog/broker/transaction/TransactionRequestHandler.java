@@ -29,8 +29,6 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe.
  */
 public final class TransactionRequestHandler {
-    /** As Kafka's {@code transaction.max.timeout.ms}. */
-    private static final Duration LONGEST = Duration.ofMinutes(15);
 
     private static final int MOST_PARTITIONS = 1_000;
     private static final short NO_EPOCH = -1;
@@ -56,7 +54,8 @@ public final class TransactionRequestHandler {
      */
     public CompletableFuture<Answer<TransactionalProducer>> begin(
             MemberOfGroup member, Set<PartitionId> partitions, Duration timeout) {
-        Optional<Refusal> refusal = Names.check("group id", member.groupId()).or(() -> check(partitions, timeout));
+        Optional<Refusal> refusal =
+                Names.checkId("transactional id", member.transactionalId()).or(() -> check(partitions, timeout));
         if (refusal.isPresent()) {
             return CompletableFuture.completedFuture(Answer.refused(refusal.get()));
         }
@@ -77,11 +76,13 @@ public final class TransactionRequestHandler {
         });
     }
 
-    private static Optional<Refusal> check(Set<PartitionId> partitions, Duration timeout) {
-        if (timeout.isNegative() || timeout.isZero() || timeout.compareTo(LONGEST) > 0) {
-            return Optional.of(Refusal.of(
+    private Optional<Refusal> check(Set<PartitionId> partitions, Duration timeout) {
+        Duration maxTimeout = transactions.limits().maxTimeout();
+        if (timeout.isNegative() || timeout.isZero() || timeout.compareTo(maxTimeout) > 0) {
+            return Optional.of(new Refusal(
                     ErrorCode.INVALID_REQUEST,
-                    "a transaction's timeout of " + timeout.toMillis() + " ms is not in 1.." + LONGEST.toMillis()));
+                    "a transaction's timeout of " + timeout.toMillis() + " ms is not in 1.." + maxTimeout.toMillis(),
+                    "ask for a shorter one, or raise transaction.max.timeout.ms on the nodes"));
         }
         return partitions.size() <= MOST_PARTITIONS
                 ? Optional.empty()
@@ -91,6 +92,10 @@ public final class TransactionRequestHandler {
     }
 
     private CompletableFuture<Answer<TransactionalProducer>> begin(String id, Duration timeout) {
+        Optional<Refusal> noRoom = transactions.checkRoomFor(id);
+        if (noRoom.isPresent()) {
+            return CompletableFuture.completedFuture(Answer.refused(noRoom.get()));
+        }
         return producerIds.handle().thenCompose(answer -> {
             if (!(answer instanceof Answer.Given<Long> fresh)) {
                 return CompletableFuture.completedFuture(((Answer.Refused<Long>) answer).as());
@@ -167,8 +172,7 @@ public final class TransactionRequestHandler {
 
     /** Those that are open or ending, by this node's copy; the oldest first. */
     public List<Transaction> unfinished() {
-        return transactions.images().transactions().all().stream()
-                .filter(one -> one.phase() == Phase.ONGOING || one.phase().ending())
+        return transactions.images().transactions().unfinished().stream()
                 .sorted(Comparator.comparingLong(Transaction::startedAtMs))
                 .toList();
     }

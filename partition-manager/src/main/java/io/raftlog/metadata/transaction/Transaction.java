@@ -45,6 +45,11 @@ public record Transaction(
         public boolean ending() {
             return this == PREPARE_COMMIT || this == PREPARE_ABORT;
         }
+
+        /** Open, or not all markers are written. */
+        public boolean unfinished() {
+            return this == ONGOING || ending();
+        }
     }
 
     static final short NO_EPOCH = -1;
@@ -170,7 +175,7 @@ public record Transaction(
                         number,
                         partitions,
                         offsets,
-                        startedAtMs,
+                        phase == Phase.ONGOING ? startedAtMs : nowMs,
                         nowMs)
                 .completeIfSettled();
     }

@@ -1,6 +1,7 @@
 package io.raftlog.metadata.transaction;
 
 import io.raftlog.model.PartitionId;
+import java.util.List;
 import java.util.Set;
 
 /**
@@ -10,6 +11,11 @@ import java.util.Set;
  * <p>Immutable.
  */
 public sealed interface TransactionCommand {
+    /** The transactional id; empty if the command is for several. */
+    default String id() {
+        return "";
+    }
+
     /**
      * A producer starts with a transactional id: earlier ones are fenced, and their open transaction is aborted.
      *
@@ -56,6 +62,17 @@ public sealed interface TransactionCommand {
         }
     }
 
-    /** Aborts transactions that are open for longer than their timeout, and forgets ids that were long not used. */
-    record Expire(long nowMs) implements TransactionCommand {}
+    /** Aborts the transaction with this number, if it is still open. The proposer has measured its time. */
+    record TimeOut(String id, long number, long nowMs) implements TransactionCommand {}
+
+    /**
+     * Forgets the transactional ids of these producers, unless their transaction has not ended.
+     *
+     * @param unusedSinceMs ids that were changed after this time stay
+     */
+    record Forget(List<Long> producerIds, long unusedSinceMs) implements TransactionCommand {
+        public Forget {
+            producerIds = List.copyOf(producerIds);
+        }
+    }
 }

@@ -8,20 +8,21 @@ import io.raftlog.metadata.transaction.TransactionCommand.Begin;
 import io.raftlog.metadata.transaction.TransactionCommand.Decide;
 import io.raftlog.metadata.transaction.TransactionCommand.End;
 import io.raftlog.metadata.transaction.TransactionCommand.Enlist;
-import io.raftlog.metadata.transaction.TransactionCommand.Expire;
 import io.raftlog.metadata.transaction.TransactionCommand.Finished;
+import io.raftlog.metadata.transaction.TransactionCommand.Forget;
+import io.raftlog.metadata.transaction.TransactionCommand.TimeOut;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
-import java.time.Duration;
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -32,12 +33,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Changed by the apply thread of the metadata group alone; any thread may read.
  */
 public final class Transactions {
-    /** With more transactional ids, those that were not used for longest are forgotten. */
-    static final int MAX_IDS = 100_000;
-    /** Forgotten together, since finding them takes a look at all. */
-    private static final int FORGOTTEN_AT_ONCE = MAX_IDS / 100;
-    /** An id is forgotten after this time without a transaction, as in Kafka. */
-    static final Duration UNUSED = Duration.ofDays(7);
+    /** Heap that an id takes apart from its text: the record, and its entries in the maps. */
+    private static final long ID_OVERHEAD_BYTES = 250;
 
     private static final TransactionReply DONE = new TransactionReply.Done();
 
@@ -46,6 +43,11 @@ public final class Transactions {
     private final Map<Long, String> ids = new ConcurrentHashMap<>();
     /** Ids of the transactions that lack markers. */
     private final Set<String> ending = ConcurrentHashMap.newKeySet();
+
+    /** Ids of the transactions that are open or lack markers. */
+    private final Set<String> unfinished = ConcurrentHashMap.newKeySet();
+
+    private final AtomicLong bytes = new AtomicLong();
 
     public Transactions(Collection<Transaction> all) {
         all.forEach(this::put);
@@ -64,12 +66,45 @@ public final class Transactions {
                 .toList();
     }
 
+    /** Those that are open, or lack markers. */
+    public List<Transaction> unfinished() {
+        return unfinished.stream()
+                .flatMap(id -> find(id).stream())
+                .filter(transaction -> transaction.phase().unfinished())
+                .toList();
+    }
+
+    /** An estimate of the heap that all ids take. */
+    public long bytes() {
+        return bytes.get();
+    }
+
+    /** The share of one id in {@link #bytes}. */
+    public static long bytesOf(String id) {
+        return ID_OVERHEAD_BYTES + id.getBytes(StandardCharsets.UTF_8).length;
+    }
+
     public Optional<Transaction> find(String id) {
         return Optional.ofNullable(byId.get(id));
     }
 
     public Optional<Transaction> ofProducer(long producerId) {
         return Optional.ofNullable(ids.get(producerId)).flatMap(this::find);
+    }
+
+    /**
+     * Whether a producer has an open transaction that includes what it is about to write; changes nothing.
+     *
+     * @param includes tells that of the open transaction
+     */
+    public TransactionReply verify(String id, long producerId, short epoch, Predicate<Transaction> includes) {
+        Transaction now = byId.get(id);
+        return refusal(now, id, producerId, epoch)
+                .orElseGet(() -> now != null && now.phase() == Phase.ONGOING && includes.test(now)
+                        ? DONE
+                        : refused(
+                                ErrorCode.INVALID_TRANSACTION_STATE,
+                                "transactional id " + id + " has no open transaction to which this was added"));
     }
 
     /**
@@ -88,15 +123,17 @@ public final class Transactions {
             return end(end);
         } else if (command instanceof Finished finished) {
             return finish(finished);
-        } else if (command instanceof Expire expire) {
-            return expire(expire.nowMs());
+        } else if (command instanceof TimeOut timeOut) {
+            return timeOut(timeOut);
+        } else if (command instanceof Forget forget) {
+            return forget(forget);
         }
         throw new AssertionError(command);
     }
 
     /** A deleted topic gets no markers. */
     public void topicDeleted(UUID topicId) {
-        for (Transaction transaction : all()) {
+        for (Transaction transaction : unfinished()) {
             if (transaction.partitions().stream()
                     .anyMatch(partition -> partition.topicId().equals(topicId))) {
                 put(transaction.without(partition -> partition.topicId().equals(topicId), false));
@@ -107,15 +144,6 @@ public final class Transactions {
     private TransactionReply begin(Begin begin) {
         Transaction now = byId.get(begin.id());
         if (now == null) {
-            if (byId.size() >= MAX_IDS) {
-                forgetOldest();
-            }
-            if (byId.size() >= MAX_IDS) {
-                return new TransactionReply.Refused(new Refusal(
-                        ErrorCode.LIMIT_EXCEEDED,
-                        "the cluster has " + MAX_IDS + " transactions that have not ended, the limit",
-                        "see those that are open: raftlog transaction list"));
-            }
             return begun(
                     Transaction.ofNewProducer(begin.id(), begin.newProducerId(), begin.timeoutMs(), begin.nowMs()));
         }
@@ -126,7 +154,9 @@ public final class Transactions {
             return stillEnding(now);
         }
         if (now.phase() == Phase.ONGOING) {
-            put(now.abortedAndFenced(begin.nowMs()));
+            // A producer that asks for its own next epoch gets it when it asks again (KIP-360).
+            boolean own = begin.producerId() == now.producerId() && begin.epoch() == now.epoch();
+            put(own ? now.ended(false, begin.nowMs()) : now.abortedAndFenced(begin.nowMs()));
             return stillEnding(now);
         }
         if (begin.epoch() != NO_EPOCH && begin.epoch() != now.epoch() && now.epoch() != Short.MAX_VALUE) {
@@ -243,42 +273,26 @@ public final class Transactions {
         return DONE;
     }
 
-    /** Some programs take a new transactional id for each transaction, as Flink does for each checkpoint. */
-    private void forgetOldest() {
-        byId.values().stream()
-                .filter(transaction -> transaction.phase() != Phase.ONGOING
-                        && !transaction.phase().ending())
-                .sorted(Comparator.comparingLong(Transaction::changedAtMs).thenComparing(Transaction::id))
-                .limit(FORGOTTEN_AT_ONCE)
-                .toList()
-                .forEach(this::forget);
-    }
-
-    private void forget(Transaction transaction) {
-        byId.remove(transaction.id());
-        ids.remove(transaction.producerId());
-    }
-
-    private TransactionReply expire(long nowMs) {
-        for (Transaction transaction : all()) {
-            if (transaction.phase() == Phase.ONGOING) {
-                if (nowMs - transaction.startedAtMs() > transaction.timeoutMs()) {
-                    // Not as fenced: its producer may find out, and go on with the next transaction.
-                    put(transaction.ended(false, nowMs));
-                }
-            } else if (!transaction.phase().ending() && nowMs - transaction.changedAtMs() > UNUSED.toMillis()) {
-                forget(transaction);
-            }
+    private TransactionReply timeOut(TimeOut timeOut) {
+        Transaction now = byId.get(timeOut.id());
+        if (now != null && now.number() == timeOut.number() && now.phase() == Phase.ONGOING) {
+            // Not as fenced: its producer may find out, and go on with the next transaction.
+            put(now.ended(false, timeOut.nowMs()));
         }
         return DONE;
     }
 
-    /** Whether {@link Expire} would change anything. */
-    public boolean hasExpired(long nowMs) {
-        return byId.values().stream()
-                .anyMatch(transaction -> transaction.phase() == Phase.ONGOING
-                        ? nowMs - transaction.startedAtMs() > transaction.timeoutMs()
-                        : !transaction.phase().ending() && nowMs - transaction.changedAtMs() > UNUSED.toMillis());
+    private TransactionReply forget(Forget forget) {
+        for (long producerId : forget.producerIds()) {
+            ofProducer(producerId)
+                    .filter(now -> !now.phase().unfinished() && now.changedAtMs() <= forget.unusedSinceMs())
+                    .ifPresent(unused -> {
+                        byId.remove(unused.id());
+                        ids.remove(producerId);
+                        bytes.addAndGet(-bytesOf(unused.id()));
+                    });
+        }
+        return DONE;
     }
 
     private void put(Transaction next) {
@@ -287,7 +301,15 @@ public final class Transactions {
         } else {
             ending.remove(next.id());
         }
+        if (next.phase().unfinished()) {
+            unfinished.add(next.id());
+        } else {
+            unfinished.remove(next.id());
+        }
         Transaction before = byId.put(next.id(), next);
+        if (before == null) {
+            bytes.addAndGet(bytesOf(next.id()));
+        }
         if (before == null || before.producerId() != next.producerId()) {
             if (before != null) {
                 ids.remove(before.producerId());

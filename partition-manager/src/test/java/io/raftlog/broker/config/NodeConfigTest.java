@@ -140,6 +140,18 @@ class NodeConfigTest {
     }
 
     @ParameterizedTest
+    @CsvSource({
+        "group.consumer.session.timeout.ms, 10000, group.consumer.min.session.timeout.ms",
+        "group.max.session.timeout.ms, 5000, group.min.session.timeout.ms"
+    })
+    void aSettingOfGroupsBeyondItsBoundIsRefused(String key, String value, String bound) {
+        Refusal refusal = refusal(null, Map.of(), with(key, value));
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.CONFIG_BROKEN);
+        assertThat(refusal.message()).contains(key, bound);
+    }
+
+    @ParameterizedTest
     @CsvSource({"cluster.id", "node.id", "data.dir", "cluster.nodes"})
     void aKeyWithoutDefaultMustBeSet(String key) {
         Map<String, String> values = new HashMap<>(LEAST);

@@ -26,11 +26,13 @@ import io.raftlog.broker.request.MetadataHandler;
 import io.raftlog.broker.request.NodeLevels;
 import io.raftlog.broker.request.NodeMeter;
 import io.raftlog.broker.request.NodeStatusHandler;
+import io.raftlog.broker.request.QuorumHandler;
 import io.raftlog.broker.request.StatusNotice;
 import io.raftlog.broker.request.TrimHandler;
 import io.raftlog.broker.transaction.TransactionCommands;
 import io.raftlog.broker.transaction.TransactionGate;
 import io.raftlog.broker.transaction.TransactionHandlers;
+import io.raftlog.broker.transaction.TransactionLimits;
 import io.raftlog.broker.transaction.TransactionRequestHandler;
 import io.raftlog.log.Throttle;
 import io.raftlog.metadata.LatestMetadata;
@@ -60,6 +62,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /** The real front on a real port, with handlers in memory: one partition, led by this node. */
 final class MemoryFront implements AutoCloseable {
     static final Duration DEADLINE = Duration.ofSeconds(30);
+    private static final GroupSettings GROUP_SETTINGS = new GroupSettings(
+            Duration.ofSeconds(1), Duration.ofSeconds(10), new GroupLimits(10, 10, 10), Duration.ofDays(7), Map.of());
 
     final MemoryNode node = new MemoryNode();
     private final RegisteredTopic orders = node.topic("orders", 1);
@@ -81,14 +85,11 @@ final class MemoryFront implements AutoCloseable {
                     new PartitionLeaders.Told(true, Map.copyOf(leads)),
                     Optional.empty(),
                     1),
-            request -> CompletableFuture.completedFuture(new PreVoteResponse(true, List.of())));
+            request -> CompletableFuture.completedFuture(new PreVoteResponse(true, List.of())),
+            Optional::empty);
     /** The coordinator of a node that does not lead the metadata group. */
-    private final HostedGroups groups = HostedGroups.create(
-            new GroupSettings(Duration.ofSeconds(1), Duration.ofSeconds(10), new GroupLimits(10, 10, 10)),
-            new LatestMetadata(),
-            InstantSource.system(),
-            node,
-            Runnable::run);
+    private final HostedGroups groups =
+            HostedGroups.create(GROUP_SETTINGS, new LatestMetadata(), InstantSource.system(), node, Runnable::run);
 
     private final GrpcFront front;
     final ManagedChannel channel;
@@ -162,12 +163,14 @@ final class MemoryFront implements AutoCloseable {
                         node.metadata, id -> Optional.empty(), () -> {}, node.gate, InstantSource.system()),
                 new MembershipHandler(node.metadata, node.gate),
                 new ClusterLevelHandler(new NodeLevels(node -> 1), node.metadata, node.gate),
+                new QuorumHandler(Optional::empty, Optional::empty, leader -> new CompletableFuture<>()),
                 NodeMeter.NONE);
     }
 
     private GroupHandlers groupHandlers() {
         return GroupHandlers.create(
                 new CoordinatorAccess(MemoryNode.NODE, groups, node.metadata, node.gate),
+                GROUP_SETTINGS,
                 new GrpcLeaderQueries(
                         MemoryNode.NODE,
                         node.metadata::image,
@@ -186,6 +189,9 @@ final class MemoryFront implements AutoCloseable {
         TransactionCommands commands = new TransactionCommands(node);
         LatestMetadata images = new LatestMetadata();
         return new TransactionHandlers(
-                commands, new TransactionGate(images, commands, node, Runnable::run, InstantSource.system()), images);
+                commands,
+                new TransactionGate(images, commands, node, Runnable::run, InstantSource.system()),
+                images,
+                new TransactionLimits(Duration.ofHours(1), Duration.ofDays(7), 1 << 20));
     }
 }

@@ -110,7 +110,7 @@ class ProduceStreamHandlerTest {
         answers.sort(Comparator.comparing(ProduceResponse::getCorrelationId));
         assertThat(answers).extracting(ProduceResponse::getCorrelationId).containsExactly(7L, 8L, 9L);
         assertThat(answers.get(0).getBaseOffset()).isZero();
-        assertThat(answers.get(1).getError().getCode()).isEqualTo(ErrorCode.CORRUPT_BATCH.id());
+        assertThat(answers.get(1).getError().getCode()).isEqualTo(ErrorCode.INVALID_RECORD.id());
         assertThat(answers.get(2).getBaseOffset()).isEqualTo(1);
     }
 

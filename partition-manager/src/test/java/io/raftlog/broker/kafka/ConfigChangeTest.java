@@ -1,14 +1,15 @@
 package io.raftlog.broker.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.broker.kafka.ConfigChange.Operation;
-import io.raftlog.broker.request.Answer;
-import io.raftlog.protocol.ErrorCode;
+import io.raftlog.metadata.TopicConfigs;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,40 +29,43 @@ class ConfigChangeTest {
                 "SET; delete; delete"
             })
     void aListIsChangedByItsElements(OpType type, String value, String then) {
-        assertThat(change(operation(type, "cleanup.policy", value)))
-                .isEqualTo(Answer.of(new ConfigChange(Map.of("cleanup.policy", then), Set.of())));
+        assertThat(change(operation(type, "cleanup.policy", value))).containsEntry("cleanup.policy", then);
     }
 
     @Test
-    void whatIsNotSetNeedNotBeTakenAway() {
-        assertThat(change(
-                        operation(OpType.DELETE, "retention.ms", null),
-                        operation(OpType.DELETE, "leader.replication.throttled.replicas", null)))
-                .isEqualTo(Answer.of(new ConfigChange(Map.of(), Set.of("retention.ms"))));
+    void aListThatIsNotSetStartsFromItsDefault() {
+        var change = new ConfigChange(List.of(operation(OpType.APPEND, "cleanup.policy", "compact")), false);
+
+        assertThat(change.applyTo(Map.of(), TopicConfigs.definitions()))
+                .isEqualTo(Map.of("cleanup.policy", "delete,compact"));
     }
 
     @Test
-    void whoReplacesAllTakesAwayWhatIsNotSaid() {
-        List<Operation> operations = ConfigChange.replacing(SET.keySet(), Map.of("retention.ms", "6"));
+    void aSettingThatIsNotSetCanBeDeleted() {
+        assertThat(change(operation(OpType.DELETE, "retention.ms", null), operation(OpType.DELETE, "flush.ms", null)))
+                .containsOnlyKeys("cleanup.policy");
+    }
 
-        assertThat(ConfigChange.of(SET.keySet(), SET, operations))
-                .isEqualTo(Answer.of(new ConfigChange(Map.of("retention.ms", "6"), Set.of("cleanup.policy"))));
+    @Test
+    void replacingAllDeletesWhatIsNotNamed() {
+        var change = new ConfigChange(List.of(operation(OpType.SET, "retention.ms", "6")), true);
+
+        assertThat(change.applyTo(SET, TopicConfigs.definitions())).isEqualTo(Map.of("retention.ms", "6"));
     }
 
     @Test
     void whatHasNoMeaningIsRefused() {
-        assertThat(refusal(operation(OpType.APPEND, "retention.ms", "6"))).isEqualTo(ErrorCode.INVALID_CONFIG);
-        assertThat(refusal(operation(OpType.SET, "retention.ms", null))).isEqualTo(ErrorCode.INVALID_REQUEST);
-        assertThat(refusal(operation(OpType.SET, "retention.ms", "6"), operation(OpType.DELETE, "retention.ms", null)))
-                .isEqualTo(ErrorCode.INVALID_REQUEST);
+        assertThatThrownBy(() -> change(operation(OpType.APPEND, "retention.ms", "6")))
+                .isInstanceOf(InvalidConfigurationException.class);
+        assertThatThrownBy(() -> change(operation(OpType.SET, "retention.ms", null)))
+                .isInstanceOf(InvalidRequestException.class);
+        assertThatThrownBy(() -> change(
+                        operation(OpType.SET, "retention.ms", "6"), operation(OpType.DELETE, "retention.ms", null)))
+                .isInstanceOf(InvalidRequestException.class);
     }
 
-    private static ErrorCode refusal(Operation... operations) {
-        return ((Answer.Refused<ConfigChange>) change(operations)).refusal().code();
-    }
-
-    private static Answer<ConfigChange> change(Operation... operations) {
-        return ConfigChange.of(SET.keySet(), SET, List.of(operations));
+    private static Map<String, String> change(Operation... operations) {
+        return new ConfigChange(List.of(operations), false).applyTo(SET, TopicConfigs.definitions());
     }
 
     private static Operation operation(OpType type, String key, @Nullable String value) {

@@ -50,6 +50,7 @@ final class MemoryBackend {
                 null,
                 null,
                 null,
+                null,
                 NodeMeter.NONE);
         return new KafkaBackend(
                 NodeConfig.of(Map.of(
@@ -57,6 +58,8 @@ final class MemoryBackend {
                         "c",
                         "node.id",
                         "" + MemoryNode.NODE,
+                        "kafka.listen",
+                        "127.0.0.1:0",
                         "data.dir",
                         "unused",
                         "cluster.nodes",

@@ -170,6 +170,38 @@ class FailureDetectorProperties {
         assertThat(cluster.leaders.values()).doesNotContain(1, 4);
     }
 
+    @Property(tries = 100)
+    void busyVotersDelayTheFailoverButDoNotPreventIt(
+            @ForAll long seed,
+            @ForAll @IntRange(min = 3, max = 5) int nodes,
+            @ForAll @IntRange(min = 150, max = 1_000) int answerDelayMs) {
+        Random random = new Random(seed);
+        SimulatedCluster cluster = new SimulatedCluster(nodes, random, 1);
+        groups(cluster, random, 1, nodes);
+        // With more than three nodes, node 2 answers at once, which is no majority yet.
+        IntStream.rangeClosed(nodes == 3 ? 2 : 3, nodes).forEach(node -> cluster.delayAnswers(node, answerDelayMs));
+        cluster.runFor(1_000);
+
+        cluster.kill(1);
+        cluster.runFor(1_000 + 8L * answerDelayMs);
+
+        assertThat(cluster.leaders.values()).doesNotContain(0, 1);
+    }
+
+    @Property(tries = 50)
+    void aSilentVoterDelaysTheFailoverLittle(@ForAll long seed) {
+        Random random = new Random(seed);
+        SimulatedCluster cluster = new SimulatedCluster(5, random, 1);
+        groups(cluster, random, 1, 5);
+        cluster.pause(4, 60_000);
+        cluster.runFor(1_000);
+
+        cluster.kill(1);
+        cluster.runFor(1_500);
+
+        assertThat(cluster.leaders.values()).doesNotContain(0, 1, 4);
+    }
+
     @Property(tries = 50)
     void whatADeadNodeLedIsSpreadOverTheOthers(@ForAll long seed) {
         Random random = new Random(seed);

@@ -33,6 +33,7 @@ final class SimulatedCluster {
         private final Map<UUID, EntryPosition> logs = new HashMap<>();
 
         private long pausedUntilMs;
+        private long answerDelayMs;
         private boolean dead;
 
         Member(int node) {
@@ -96,6 +97,11 @@ final class SimulatedCluster {
     /** The node sends nothing and handles nothing for so long; messages to it wait. */
     void pause(int node, long forMs) {
         member(node).pausedUntilMs = nowMs + forMs;
+    }
+
+    /** The node's heartbeats are in time, but its answers to pre-vote requests take so much longer. */
+    void delayAnswers(int node, long delayMs) {
+        member(node).answerDelayMs = delayMs;
     }
 
     /** The next so many elections of each group have no winner. */
@@ -172,12 +178,13 @@ final class SimulatedCluster {
                 }
             }
             // After answers with the same delay: only those of slower networks are lost.
-            inFlight.computeIfAbsent(nowMs + 151, at -> new ArrayList<>()).add(this::conclude);
+            inFlight.computeIfAbsent(nowMs + ask.timeout().toMillis() + 1, at -> new ArrayList<>())
+                    .add(this::conclude);
         }
 
         private void answer(int other, Member asked) {
             PreVoteResponse opinion = asked.detector.answerPreVote(ask.request(), replicas(asked), asked.clock.nowMs());
-            later(() -> {
+            later(asked.answerDelayMs, () -> {
                 opinions.put(other, opinion);
                 if (opinions.keySet().equals(ask.nodes())) {
                     conclude();
@@ -215,7 +222,12 @@ final class SimulatedCluster {
     }
 
     private void later(Runnable message) {
-        inFlight.computeIfAbsent(nowMs + delayMs(), at -> new ArrayList<>()).add(message);
+        later(0, message);
+    }
+
+    private void later(long extraDelayMs, Runnable message) {
+        inFlight.computeIfAbsent(nowMs + delayMs() + extraDelayMs, at -> new ArrayList<>())
+                .add(message);
     }
 
     private long delayMs() {

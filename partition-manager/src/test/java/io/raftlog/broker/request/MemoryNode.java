@@ -33,6 +33,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
@@ -52,6 +53,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     final List<MetadataCommand> proposed = new ArrayList<>();
     public final ServingGate gate = new ServingGate();
     public final ByteBudget inFlight = new ByteBudget(IN_FLIGHT);
+    Executor codecs = Runnable::run;
     public final ByteBudget fetchMemory = new ByteBudget(FETCH_MEMORY);
     public final MetadataAccess metadata = new MetadataAccess(this, images, Duration.ofSeconds(5), this, Runnable::run);
     public final Routing routing = new Routing(NODE, this, metadata, suspected::contains);
@@ -103,6 +105,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 inFlight,
                 gate,
                 full,
+                new BatchValidation(task -> codecs.execute(task), Long.MAX_VALUE),
                 new PendingAppends(routing, inFlight, awaitLeader, this, Runnable::run),
                 (producerId, producerEpoch, partition) -> CompletableFuture.completedFuture(
                         Answer.refused(ErrorCode.INVALID_TRANSACTION_STATE, "no transaction is open", "")),

@@ -204,8 +204,13 @@ public final class MemoryPartition implements LocalPartition {
     }
 
     @Override
-    public Optional<EpochEnd> endOf(int epoch) {
-        return epoch < leadingEpoch() ? Optional.empty() : Optional.of(new EpochEnd(leadingEpoch(), highWatermark));
+    public Optional<EpochEnd> endOf(int epoch, int leaderEpoch) {
+        return epoch > leaderEpoch ? Optional.empty() : Optional.of(new EpochEnd(epoch, highWatermark));
+    }
+
+    @Override
+    public int epochAt(long offset, int leaderEpoch) {
+        return EPOCH;
     }
 
     @Override
@@ -274,4 +279,7 @@ public final class MemoryPartition implements LocalPartition {
     private static Refusal notLeader() {
         return Refusal.of(ErrorCode.NOT_LEADER, "not the leader");
     }
+
+    @Override
+    public void allowResumption(long producerId) {}
 }

@@ -32,12 +32,16 @@ class OffsetsAndIdsTest {
     }
 
     @Test
-    void aLeaderThatCannotConfirmThatItLeadsDoesNotTellTheEnd() {
+    void aLeaderThatCannotConfirmThatItLeadsTellsNothingThatMovesAConsumer() {
         partition.confirmsLeadership = false;
 
         assertThat(MemoryNode.refusal(offsets.handle(partition.id(), new OffsetPosition.Latest()))
                         .code())
                 .isEqualTo(ErrorCode.READ_UNAVAILABLE);
+        assertThat(MemoryNode.refusal(offsets.handle(partition.id(), new OffsetPosition.AtTime(0)))
+                        .code())
+                .isEqualTo(ErrorCode.READ_UNAVAILABLE);
+        assertThat(MemoryNode.refusal(offsets.endOf(partition.id(), 1)).code()).isEqualTo(ErrorCode.READ_UNAVAILABLE);
     }
 
     @Test

@@ -16,6 +16,7 @@ import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -203,6 +204,69 @@ class ProduceHandlerTest {
         assertThat(MemoryNode.given(held).baseOffset()).isZero();
         assertThat(MemoryNode.given(handle(orders.partitionId(1), MemoryNode.batch(600_000))))
                 .isNotNull();
+    }
+
+    @Test
+    void oneSlowPartitionDoesNotTakeTheWholeNodesBudget() {
+        InFlightLimit limit = new InFlightLimit(64 << 20);
+        assertThat(limit.tryAcquire(orders.partitionId(0), 16 << 20)).isEmpty();
+
+        assertThat(limit.tryAcquire(orders.partitionId(0), 1).map(Refusal::code))
+                .hasValue(ErrorCode.BUSY);
+        assertThat(limit.tryAcquire(orders.partitionId(1), 1)).isEmpty();
+        limit.release(orders.partitionId(0), 16 << 20);
+        assertThat(limit.tryAcquire(orders.partitionId(0), 1)).isEmpty();
+    }
+
+    @Test
+    void aBatchThatWaitsToBeValidatedDoesNotOvertakeARefusedOne() {
+        PartitionId id = orders.partitionId(0);
+        var order = new AppendOrder();
+        List<Runnable> waiting = new ArrayList<>();
+        node.codecs = waiting::add;
+        node.host(id).loseLeadershipTo(3);
+        var refused = handler.handle(id, List.of(MemoryNode.batch(10)), order).get(0);
+        var later = handler.handle(id, List.of(keyed(CompressionCodec.GZIP, "k")), order)
+                .get(0);
+        order.refusalSent(id);
+        node.host(id).loseLeadershipTo(MemoryNode.NODE);
+
+        for (int i = 0; i < 100; i++) {
+            order.tick(true);
+        }
+        waiting.forEach(Runnable::run);
+
+        assertThat(MemoryNode.refusal(refused).code()).isEqualTo(ErrorCode.NOT_LEADER);
+        assertThat(MemoryNode.refusal(later).code()).isEqualTo(ErrorCode.NOT_LEADER);
+    }
+
+    @Test
+    void theRetryOfAnIdempotentProducerIsTakenAtOnce() {
+        PartitionId id = orders.partitionId(0);
+        var order = new AppendOrder();
+        node.host(id).loseLeadershipTo(3);
+        MemoryNode.refused(
+                handler.handle(id, List.of(MemoryNode.batch(10, 7)), order).get(0));
+        node.host(id).loseLeadershipTo(MemoryNode.NODE);
+
+        var retry = handler.handle(id, List.of(MemoryNode.batch(10, 7)), order).get(0);
+
+        assertThat(MemoryNode.given(retry).baseOffset()).isZero();
+    }
+
+    @Test
+    void aFenceDoesNotExpireBeforeItsRefusalIsSent() {
+        PartitionId id = orders.partitionId(0);
+        var order = new AppendOrder();
+        node.host(id).loseLeadershipTo(3);
+        MemoryNode.refused(
+                handler.handle(id, List.of(MemoryNode.batch(10)), order).get(0));
+
+        for (int i = 0; i < 1_000; i++) {
+            order.tick(true);
+        }
+
+        assertThat(order.hasFences()).isTrue();
     }
 
     @Test

@@ -50,27 +50,22 @@ class DataDirectoryTest {
     void aDirectoryOfANewerFormatIsRefused() throws Exception {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
-        Files.writeString(identity, Files.readString(identity).replace("format=2", "format=3"));
+        Files.writeString(identity, Files.readString(identity).replace("format=3", "format=4"));
 
         assertThat(refusal(Map.of()).message())
                 .contains(identity.toString())
-                .contains("format 3")
-                .contains("understands 2");
+                .contains("format 4")
+                .contains("understands 3");
     }
 
     @Test
-    void aDirectoryOfTheFormatBeforeOpensAndKeepsItsIdentity() throws Exception {
-        UUID first;
-        try (DataDirectory directory = DataDirectory.open(config(Map.of()))) {
-            first = directory.directoryId();
-        }
+    void aDirectoryOfAnEarlierFormatIsRefusedAndLeftAsItIs() throws Exception {
+        DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
-        Files.writeString(identity, Files.readString(identity).replace("format=2", "format=1"));
+        Files.writeString(identity, Files.readString(identity).replace("format=3", "format=2"));
 
-        try (DataDirectory again = DataDirectory.open(config(Map.of()))) {
-            assertThat(again.directoryId()).isEqualTo(first);
-            assertThat(identity).content().contains("format=2");
-        }
+        assertThat(refusal(Map.of()).toString()).contains("format 2", "raftlog backup", "raftlog restore");
+        assertThat(identity).content().contains("format=2");
     }
 
     @Test
@@ -78,7 +73,7 @@ class DataDirectoryTest {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
 
-        Files.writeString(identity, "format=1\n");
+        Files.writeString(identity, "format=3\n");
         assertThat(refusal(Map.of()).message()).contains("damaged");
 
         Files.delete(identity);

@@ -125,6 +125,25 @@ class TransactionGateTest {
     }
 
     @Test
+    void aBatchIsRefusedOnlyByACopyThatHasCaughtUp() {
+        PartitionId added = new PartitionId(partition.topicId(), 1);
+        var caughtUp = new CompletableFuture<Void>();
+        var late = gate.number(producer.producerId(), producer.epoch(), partition);
+        var valid = gate.number(producer.producerId(), producer.epoch(), added);
+        gate.verify("tx", producer.producerId(), producer.epoch(), Set.of(partition, added), () -> caughtUp);
+        alarms.get(alarms.size() - 1).run();
+        assertThat(late).isNotDone();
+
+        enlist(added);
+        caughtUp.complete(null);
+
+        assertThat(valid).isCompletedWithValue(Answer.of(1L));
+        assertThat(late)
+                .isCompletedWithValueMatching(answer -> answer instanceof Answer.Refused<Long> refused
+                        && refused.refusal().code() == ErrorCode.INVALID_TRANSACTION_STATE);
+    }
+
+    @Test
     void allBatchesHearWhyTheirPartitionCannotBeAdded() {
         PartitionId missing = new PartitionId(partition.topicId(), 7);
         var first = gate.number(producer.producerId(), producer.epoch(), missing);

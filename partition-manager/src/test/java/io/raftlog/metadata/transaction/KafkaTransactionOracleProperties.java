@@ -6,8 +6,8 @@ import io.raftlog.metadata.transaction.TransactionCommand.Begin;
 import io.raftlog.metadata.transaction.TransactionCommand.Decide;
 import io.raftlog.metadata.transaction.TransactionCommand.End;
 import io.raftlog.metadata.transaction.TransactionCommand.Enlist;
-import io.raftlog.metadata.transaction.TransactionCommand.Expire;
 import io.raftlog.metadata.transaction.TransactionCommand.Finished;
+import io.raftlog.metadata.transaction.TransactionCommand.TimeOut;
 import io.raftlog.model.PartitionId;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,6 +67,8 @@ class KafkaTransactionOracleProperties {
         TransactionReply.Begun producer = known.get(known.size() - 1 - age);
         Transaction now = ours.find("t").orElseThrow();
         PartitionId partition = new PartitionId(TOPIC, random.nextInt(3));
+        // Before its time, it is a late copy for the transaction before.
+        var timeOut = new TimeOut("t", now.number() - (nowMs - now.startedAtMs() > TIMEOUT_MS ? 0 : 1), nowMs);
         return switch (random.nextInt(9)) {
             case 0 -> new Begin("t", TIMEOUT_MS, newId, -1, (short) -1, nowMs);
             // While a transaction is open or ending, we refuse a fenced producer at once. Kafka has it ask again, and
@@ -75,7 +77,7 @@ class KafkaTransactionOracleProperties {
                 now.phase().ending()
                                 || now.phase() == Transaction.Phase.ONGOING
                                 || (now.epoch() == Short.MAX_VALUE && now.previousEpoch() != -1)
-                        ? new Expire(nowMs)
+                        ? timeOut
                         : new Begin("t", TIMEOUT_MS, newId, producer.producerId(), producer.epoch(), nowMs);
             case 2, 3, 4 -> new Enlist("t", producer.producerId(), producer.epoch(), Set.of(partition), false, nowMs);
             case 5, 6 ->
@@ -83,7 +85,7 @@ class KafkaTransactionOracleProperties {
                         ? new End("t", producer.producerId(), producer.epoch(), random.nextBoolean(), -1, nowMs)
                         : new Decide("t", producer.producerId(), producer.epoch(), random.nextBoolean(), nowMs);
             case 7 -> new Finished("t", now.number(), Set.of(partition), false);
-            default -> new Expire(nowMs);
+            default -> timeOut;
         };
     }
 
@@ -147,7 +149,7 @@ class KafkaTransactionOracleProperties {
                 finished.partitions().forEach(partition -> finish(new TopicPartition("x", partition.partition())));
                 return "done";
             }
-            long nowMs = ((Expire) command).nowMs();
+            long nowMs = ((TimeOut) command).nowMs();
             if (state.state() == TransactionState.ONGOING && nowMs - state.txnStartTimestamp() > TIMEOUT_MS) {
                 end(TransactionState.PREPARE_ABORT, TransactionVersion.TV_2, nowMs);
             }

@@ -6,8 +6,8 @@ import io.raftlog.metadata.transaction.TransactionCommand.Begin;
 import io.raftlog.metadata.transaction.TransactionCommand.Decide;
 import io.raftlog.metadata.transaction.TransactionCommand.End;
 import io.raftlog.metadata.transaction.TransactionCommand.Enlist;
-import io.raftlog.metadata.transaction.TransactionCommand.Expire;
 import io.raftlog.metadata.transaction.TransactionCommand.Finished;
+import io.raftlog.metadata.transaction.TransactionCommand.TimeOut;
 import io.raftlog.metadata.transaction.TransactionReply.Begun;
 import io.raftlog.model.PartitionId;
 import java.util.ArrayList;
@@ -70,7 +70,7 @@ class LateCopiesProperties {
             }
             if (!member && !commits && random.nextInt(3) == 0) {
                 nowMs += TIMEOUT_MS + 1;
-                apply(new Expire(nowMs));
+                send(new TimeOut("t", now().number(), nowMs));
             }
             TransactionReply next = end(commits);
             if (random.nextBoolean()) {

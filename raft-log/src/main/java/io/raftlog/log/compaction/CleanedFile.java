@@ -105,10 +105,17 @@ final class CleanedFile {
         }
     }
 
-    /** The segment, complete and durable except for its indexes and its final name. */
-    Segment complete() throws IOException {
+    /**
+     * The segment, complete and durable except for its indexes and its final name.
+     *
+     * @param lastModifiedMs that of the files that it replaces, or -1. Records without a timestamp expire by it.
+     */
+    Segment complete(long lastModifiedMs) throws IOException {
         closeGap();
         writeOut();
+        if (lastModifiedMs >= 0) {
+            disk.setLastModifiedMs(files.cleaned(), lastModifiedMs);
+        }
         file.force();
         return new Segment(files, file, indexes, size);
     }

@@ -69,13 +69,17 @@ final class SegmentCleaning {
                 CleanedFile.create(log.disk(), files, log.settings().indexIntervalBytes());
         boolean replaced = false;
         try {
+            long lastModifiedMs = -1;
             for (SealedSegment segment : group) {
+                lastModifiedMs = Math.max(
+                        lastModifiedMs,
+                        log.disk().lastModifiedMs(segment.segment().files().log()));
                 segment.open(open -> {
                     copy(open, cleaned);
                     return cleaned;
                 });
             }
-            Segment complete = cleaned.complete();
+            Segment complete = cleaned.complete(lastModifiedMs);
             if (!log.replace(group.stream().map(SealedSegment::segment).toList(), complete)) {
                 throw new CleaningStoppedException(files.log() + " was deleted while it was cleaned");
             }

@@ -37,6 +37,14 @@ public interface Disk {
      */
     void delete(Path file) throws IOException;
 
+    /** When the file was last written, in milliseconds since 1970; -1 if it is gone, or this disk keeps no times. */
+    default long lastModifiedMs(Path file) throws IOException {
+        return -1;
+    }
+
+    /** Sets what {@link #lastModifiedMs} returns until the next write. */
+    default void setLastModifiedMs(Path file, long timeMs) throws IOException {}
+
     /** Returns once all earlier creations, renames and deletions in the directory are durable. */
     void syncDirectory(Path directory) throws IOException;
 }

@@ -13,16 +13,16 @@ public record SeedFile(String name, long sizeBytes) {
     public static final String CHECKPOINT = "checkpoint";
 
     private static final Pattern LOG = Pattern.compile("[0-9]{20}\\.log");
-    private static final long MAX_LOG_BYTES = Integer.MAX_VALUE;
-    private static final long MAX_CHECKPOINT_BYTES = 64L << 20;
+    /** Of a segment, and also of the checkpoint, which grows with the partition's producers. */
+    private static final long MAX_BYTES = Integer.MAX_VALUE;
 
     public SeedFile {
         if (!name.equals(CHECKPOINT) && !LOG.matcher(name).matches()) {
             throw new IllegalArgumentException("\"" + name + "\" is no file of a replica");
         }
-        long most = name.equals(CHECKPOINT) ? MAX_CHECKPOINT_BYTES : MAX_LOG_BYTES;
-        if (sizeBytes < 0 || sizeBytes > most) {
-            throw new IllegalArgumentException(name + " of " + sizeBytes + " bytes: at most " + most + " are possible");
+        if (sizeBytes < 0 || sizeBytes > MAX_BYTES) {
+            throw new IllegalArgumentException(
+                    name + " of " + sizeBytes + " bytes: at most " + MAX_BYTES + " are possible");
         }
     }
 

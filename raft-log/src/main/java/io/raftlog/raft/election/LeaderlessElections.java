@@ -38,6 +38,9 @@ public final class LeaderlessElections {
     /** Lets the other members open the group. They wait at least 200 ms more before they start an election. */
     static final long AFTER_MAKING_MS = 100;
 
+    /** How long the other members of a new group leave the election to its intended leader, which may be slow to open it. */
+    static final long YIELD_MS = 5_000;
+
     private final RandomGenerator random;
     private final Map<UUID, Attempts> attempts = new HashMap<>();
     private @Nullable UUID preferred;
@@ -49,11 +52,14 @@ public final class LeaderlessElections {
         private double turn;
         /** Whether this node was chosen as the first leader. */
         private boolean firstHere;
+        /** Whether another node was chosen as the first leader. */
+        private boolean yields;
 
         void succeeded(long nextPauseMs) {
             tries = 0;
             pauseMs = nextPauseMs;
             firstHere = false;
+            yields = false;
         }
 
         /** Until a leader is known, an attempt counts as one that failed. */
@@ -62,6 +68,7 @@ public final class LeaderlessElections {
             pauseMs = nextPauseMs;
             turn = nextTurn;
             firstHere = false;
+            yields = false;
         }
     }
 
@@ -91,6 +98,14 @@ public final class LeaderlessElections {
         attempts.put(group, attempt);
     }
 
+    /** Another node is the intended leader of a new group, and it runs. Call this once the group is open here. */
+    void yieldFirst(UUID group) {
+        Attempts attempt = firstAttempt();
+        attempt.pauseMs += YIELD_MS;
+        attempt.yields = true;
+        attempts.put(group, attempt);
+    }
+
     /** Call it often, with all open groups. */
     Decision decide(List<GroupLeadership> groups) {
         attempts.keySet().retainAll(groups.stream().map(GroupLeadership::group).collect(Collectors.toSet()));
@@ -114,7 +129,7 @@ public final class LeaderlessElections {
             if (due && (atOnce || running + start.size() < AT_ONCE)) {
                 start.add(group.group());
                 attempt.failed(pauseAfter(attempt.tries + 1), random.nextDouble());
-            } else if (leaderless > AT_ONCE) {
+            } else if (attempt.yields || leaderless > AT_ONCE) {
                 postpone.add(group.group());
             }
         }

@@ -53,6 +53,15 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
         }
     }
 
+    /** See {@link LeaderlessElections#yieldFirst}. */
+    public void yieldFirst(UUID group) {
+        try {
+            looking.execute(() -> schedule.yieldFirst(group));
+        } catch (RejectedExecutionException e) {
+            LOG.trace("closed meanwhile", e);
+        }
+    }
+
     /** See {@link LeaderlessElections#prefer}. */
     public void prefer(UUID group) {
         try {

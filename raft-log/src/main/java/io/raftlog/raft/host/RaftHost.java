@@ -225,6 +225,11 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
+    /** This node starts no election in a group that it has just created for some seconds, so that the first member wins. */
+    public void yieldFirstElection(UUID groupId) {
+        leaderlessGroups.yieldFirst(groupId);
+    }
+
     /**
      * Opens a group that this node is to join, if it is not open yet. The replica receives entries once the leader was
      * asked to add it ({@link #setMembers}), and votes once it has been added.

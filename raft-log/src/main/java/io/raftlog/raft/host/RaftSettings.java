@@ -15,7 +15,7 @@ import org.apache.ratis.util.TimeDuration;
 /** How Ratis is configured: each setting that differs from its default, with the reason. */
 final class RaftSettings {
     /** Largest entry with its data, which is a record batch of the largest size. */
-    static final SizeInBytes MAX_ENTRY = SizeInBytes.valueOf(9 << 20);
+    static final SizeInBytes MAX_ENTRY = SizeInBytes.valueOf(17 << 20);
 
     private static final int NEWCOMER_ENTRIES_BEHIND = 64;
 

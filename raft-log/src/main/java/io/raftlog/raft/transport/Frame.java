@@ -23,7 +23,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  */
 record Frame(FrameKind kind, long call, Payload payload) {
     private static final int HEADER_BYTES = Byte.BYTES + Long.BYTES;
-    /** Twice the longest message that is sent. */
+    /** Above the longest message that is sent. */
     static final int MAX_BYTES = 20 << 20;
 
     static final int MAX_PAYLOAD_BYTES = MAX_BYTES - HEADER_BYTES;

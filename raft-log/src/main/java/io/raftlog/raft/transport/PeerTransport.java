@@ -81,7 +81,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private static final long MAX_UNANSWERED_BYTES = 16 << 20;
     private static final long MAX_UNANSWERED_BYTES_NOBODY_AWAITS = 4 << 20;
     /** Longest message to another node. */
-    public static final int MAX_MESSAGE_BYTES = Frame.MAX_BYTES / 2;
+    public static final int MAX_MESSAGE_BYTES = 18 << 20;
 
     private final RpcType type;
     private final RaftServer server;

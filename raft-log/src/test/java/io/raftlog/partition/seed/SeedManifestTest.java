@@ -1,5 +1,6 @@
 package io.raftlog.partition.seed;
 
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.raft.EntryPosition;
@@ -41,6 +42,13 @@ class SeedManifestTest {
         assertThatThrownBy(() -> new SeedFile("00000000000000000000.log", size))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> new SeedFile(SeedFile.CHECKPOINT, size)).isInstanceOf(IllegalArgumentException.class);
+    }
+
+    /** A producer takes up to 306 bytes, and {@code partition.max.producers} allows five million. */
+    @Test
+    void theCheckpointOfAsManyProducersAsAPartitionMayHaveIsAccepted() {
+        assertThatCode(() -> new SeedFile(SeedFile.CHECKPOINT, 5_000_000L * 306))
+                .doesNotThrowAnyException();
     }
 
     @Test

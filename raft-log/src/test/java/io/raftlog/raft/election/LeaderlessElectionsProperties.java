@@ -191,6 +191,21 @@ class LeaderlessElectionsProperties {
         assertThat(elections.decide(leaderless(groups, 199)).start()).isEmpty();
     }
 
+    @Property(tries = 100)
+    void theOtherMembersOfANewGroupHoldBackTheirElectionsForAWhile(@ForAll long seed) {
+        var elections = new LeaderlessElections(new Random(seed));
+        UUID group = new UUID(1, 0);
+        elections.yieldFirst(group);
+
+        assertThat(elections.decide(leaderless(1, LeaderlessElections.YIELD_MS)))
+                .isEqualTo(new LeaderlessElections.Decision(List.of(), List.of(group)));
+        assertThat(elections
+                        .decide(leaderless(1, LeaderlessElections.YIELD_MS + 1_000))
+                        .start())
+                .containsExactly(group);
+        assertThat(elections.decide(leaderless(1, 0)).postpone()).isEmpty();
+    }
+
     private static List<GroupLeadership> leaderless(int groups, long inRoleMs) {
         return IntStream.range(0, groups)
                 .mapToObj(group -> new GroupLeadership(new UUID(1, group), GroupLeadership.State.LEADERLESS, inRoleMs))

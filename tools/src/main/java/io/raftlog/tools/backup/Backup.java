@@ -78,22 +78,26 @@ public final class Backup {
         }
     }
 
-    /** Reads a backup, or the newest one in a folder. Fails if anything in it is damaged or missing. */
+    /** Reads a backup, or the newest one in a folder. Fails if anything in it is damaged, missing or invalid. */
     public static Done verify(Path folder) throws Exception {
         Path backup = BackupFolder.find(folder);
         Manifest manifest = Manifest.read(backup);
+        Refusals refusals = new Refusals();
         for (Topic topic : manifest.topics()) {
             for (Partition partition : topic.partitions()) {
                 for (RecordFile file : partition.files()) {
-                    file.read(BackupFolder.of(backup, topic.name(), partition.partition()), batch -> {});
+                    Path files = BackupFolder.of(backup, topic.name(), partition.partition());
+                    file.read(files, batch -> file.invalid(files, batch).ifPresent(refusals::addInvalidBatch));
                 }
             }
         }
+        refusals.throwIfAny("the backup " + backup + " cannot be restored as a whole");
         return new Done(backup, manifest);
     }
 
     private Done run() throws Exception {
         Map<String, List<CommittedOffset>> offsets = offsets();
+        Map<String, Map<String, String>> groupConfigs = Workers.answer(copies.groupConfigs());
         topics = Workers.answer(copies.topics()).stream()
                 .filter(topic -> chosen.isEmpty() || chosen.contains(topic.name()))
                 .map(Backup::withoutRecords)
@@ -114,7 +118,8 @@ public final class Backup {
             }
             throw e;
         }
-        Manifest manifest = manifest(groups(offsets));
+        Manifest all = manifest(groups(offsets), groupConfigs);
+        Manifest manifest = chosen.isEmpty() ? all : all.only(chosen);
         for (Topic topic : deleted) {
             FileTree.delete(BackupFolder.of(target, topic.name()));
         }
@@ -175,11 +180,11 @@ public final class Backup {
 
     /** Notes what is finished, so that a backup after an interruption need not copy it again. */
     private synchronized void note() throws IOException {
-        BackupFolder.write(target, manifest(List.of()));
+        BackupFolder.write(target, manifest(List.of(), Map.of()));
         notedAtNanos = System.nanoTime();
     }
 
-    private Manifest manifest(List<Group> groups) {
+    private Manifest manifest(List<Group> groups, Map<String, Map<String, String>> groupConfigs) {
         return new Manifest(
                 Manifest.FORMAT,
                 client.clusterId(),
@@ -190,7 +195,8 @@ public final class Backup {
                                 .map(each -> finished.getOrDefault(new PartitionId(topic.id(), each.partition()), each))
                                 .toList()))
                         .toList(),
-                groups);
+                groups,
+                groupConfigs);
     }
 
     private List<Group> groups(Map<String, List<CommittedOffset>> offsets) {

@@ -1,15 +1,19 @@
 package io.raftlog.tools.backup;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -19,14 +23,22 @@ import java.util.stream.Stream;
  *
  * @param format of the manifest and the files; {@value #FORMAT}
  * @param begun all that was acknowledged before is in the backup
+ * @param groupConfigs the settings of groups, by group id; the file may lack them
  */
-public record Manifest(int format, String clusterId, Instant begun, List<Topic> topics, List<Group> groups) {
+public record Manifest(
+        int format,
+        String clusterId,
+        Instant begun,
+        List<Topic> topics,
+        List<Group> groups,
+        @JsonSetter(nulls = Nulls.AS_EMPTY) Map<String, Map<String, String>> groupConfigs) {
     static final String NAME = "backup.json";
     static final int FORMAT = 1;
 
     public Manifest {
         topics = List.copyOf(topics);
         groups = List.copyOf(groups);
+        groupConfigs = Map.copyOf(groupConfigs);
     }
 
     /**
@@ -84,21 +96,25 @@ public record Manifest(int format, String clusterId, Instant begun, List<Topic> 
     /** @param metadata what the group's members keep with the offset */
     public record GroupOffset(String topic, int partition, long offset, String metadata) {}
 
-    /** Only these topics, with the offsets in them. */
+    /** Only these topics, with the offsets in them and the settings of the groups that have such offsets. */
     Manifest only(Set<String> names) {
+        List<Group> readers = groups.stream()
+                .map(group -> new Group(
+                        group.id(),
+                        group.offsets().stream()
+                                .filter(offset -> names.contains(offset.topic()))
+                                .toList()))
+                .filter(group -> !group.offsets().isEmpty())
+                .toList();
+        Map<String, Map<String, String>> configs = new HashMap<>(groupConfigs);
+        configs.keySet().retainAll(readers.stream().map(Group::id).collect(Collectors.toSet()));
         return new Manifest(
                 format,
                 clusterId,
                 begun,
                 topics.stream().filter(topic -> names.contains(topic.name())).toList(),
-                groups.stream()
-                        .map(group -> new Group(
-                                group.id(),
-                                group.offsets().stream()
-                                        .filter(offset -> names.contains(offset.topic()))
-                                        .toList()))
-                        .filter(group -> !group.offsets().isEmpty())
-                        .toList());
+                readers,
+                configs);
     }
 
     /** Throws a failure that names the file if it cannot be used. */

@@ -12,7 +12,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.IntConsumer;
+import java.util.function.Predicate;
 
 /**
  * Writes the records of one partition to a new one, at the same offsets. Empty batches take the offsets in between.
@@ -31,6 +33,7 @@ final class PartitionRestore {
     private final List<ByteBuffer> request = new ArrayList<>();
     private int requestBytes;
     private int sequence;
+    private boolean stopped;
     /** The offset after the last batch that was sent or is in the request. */
     private long next;
 
@@ -46,8 +49,13 @@ final class PartitionRestore {
         this.written = written;
     }
 
-    /** Continues at the partition's end, if an interrupted restoration has written to it. */
-    void run(Partition source, Path folder) throws Exception {
+    /**
+     * Continues at the partition's end, if an interrupted restoration has written to it.
+     *
+     * @param skips told about an invalid batch; answers whether its offsets stay empty. If not, the partition ends before it,
+     *     so that a later restoration can still decide
+     */
+    void run(Partition source, Path folder, Predicate<String> skips) throws Exception {
         next = Workers.answer(client.admin().copies().endOffset(id));
         if (next > source.end()) {
             throw CommandFailure.failed(
@@ -56,7 +64,15 @@ final class PartitionRestore {
         }
         for (RecordFile file : source.files()) {
             if (file.end() > next) {
-                file.read(folder, this::add);
+                file.read(folder, batch -> {
+                    if (!stopped && batch.nextOffset() > next) {
+                        add(batch, file.invalid(folder, batch), skips);
+                    }
+                });
+            }
+            if (stopped) {
+                send();
+                return;
             }
         }
         leaveOutUpTo(source.end());
@@ -66,8 +82,10 @@ final class PartitionRestore {
         }
     }
 
-    private void add(RecordBatch batch) throws Exception {
-        if (batch.nextOffset() > next) {
+    private void add(RecordBatch batch, Optional<String> invalid, Predicate<String> skips) throws Exception {
+        if (invalid.isPresent()) {
+            stopped = !skips.test(invalid.get());
+        } else {
             leaveOutUpTo(batch.baseOffset());
             put(batch);
         }

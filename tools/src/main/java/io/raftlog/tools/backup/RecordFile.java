@@ -1,7 +1,9 @@
 package io.raftlog.tools.backup;
 
+import io.raftlog.protocol.ErrorCode;
 import io.raftlog.record.CorruptBatchException;
 import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatchValidator;
 import io.raftlog.tools.cli.output.CommandFailure;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
@@ -10,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 
@@ -72,6 +75,16 @@ public record RecordFile(long first, long end, long records, long bytes, long ne
         } catch (CorruptBatchException e) {
             throw damaged(file, String.valueOf(e.getMessage()));
         }
+    }
+
+    /** Why no cluster takes a batch of this file although its checksum is right; empty if its records are valid. */
+    Optional<String> invalid(Path folder, RecordBatch batch) {
+        return RecordBatchValidator.validateCopy(batch.writtenBy(0, (short) 0, 0))
+                .refusal()
+                // A codec that cannot be loaded here says nothing about the batch.
+                .filter(refusal -> refusal.code() != ErrorCode.UNSUPPORTED_BATCH)
+                .map(refusal -> folder.resolve(name()) + ": the batch with offsets " + batch.baseOffset() + " to "
+                        + batch.lastOffset() + " is invalid: " + refusal.message());
     }
 
     private static CommandFailure damaged(Path file, String why) {

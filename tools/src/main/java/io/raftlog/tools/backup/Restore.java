@@ -3,6 +3,7 @@ package io.raftlog.tools.backup;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.ClusterDescription;
+import io.raftlog.client.admin.Copies;
 import io.raftlog.client.admin.Copies.CommittedOffset;
 import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.admin.NewTopic;
@@ -10,11 +11,14 @@ import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.backup.Manifest.Group;
+import io.raftlog.tools.backup.Manifest.GroupOffset;
 import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
 import io.raftlog.tools.cli.output.CommandFailure;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,15 +29,18 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 
 /**
  * Restores a backup to a cluster that has none of its topics. Records get the offsets that they had, so committed offsets
- * stay right.
+ * stay right. A topic, partition or group that the cluster refuses does not stop the others.
  *
  * <p>Confined to one thread.
  */
@@ -43,23 +50,40 @@ public final class Restore {
      * @param replicas of each topic; 0 for as many as it had, or as there are nodes for
      * @param configs set for each topic in place of its own
      * @param proceed whether topics may exist, because an interrupted restoration created them
+     * @param renames the names on the cluster, by those in the backup
+     * @param skipInvalidBatches whether the offsets of a batch that no cluster takes stay empty
      */
-    public record Options(Set<String> topics, int replicas, Map<String, String> configs, boolean proceed) {}
+    public record Options(
+            Set<String> topics,
+            int replicas,
+            Map<String, String> configs,
+            boolean proceed,
+            Map<String, String> renames,
+            boolean skipInvalidBatches) {
+        /** The whole backup, as it is. */
+        public static final Options DEFAULT = new Options(Set.of(), 0, Map.of(), false, Map.of(), false);
+    }
 
     /**
      * A topic as it will be.
      *
+     * @param name on the cluster
      * @param retention how long it keeps records; zero for ever
      * @param expiredBytes files whose records are all older
      */
-    public record Planned(Topic topic, int replicas, Duration retention, long expiredBytes) {}
+    public record Planned(Topic topic, String name, int replicas, Duration retention, long expiredBytes) {}
 
-    private static final int MOST_OFFSETS = 10_000;
+    /** Of one commit, which the coordinator writes as one batch. */
+    private static final int MAX_COMMIT_BYTES = 256 << 10;
+
+    /** Of a stored offset without its texts, rounded up. */
+    private static final int OFFSET_BYTES = 100;
 
     private final RaftlogClient client;
     private final Path backup;
     private final Manifest manifest;
     private final Options options;
+    private final Refusals refusals = new Refusals();
 
     /** @param folder that of a backup, or one with several, of which the newest is used */
     public Restore(RaftlogClient client, Path folder, Options options) throws IOException {
@@ -68,6 +92,7 @@ public final class Restore {
         this.options = options;
         Manifest all = Manifest.read(backup);
         Set<String> missing = new HashSet<>(options.topics());
+        missing.addAll(options.renames().keySet());
         all.topics().forEach(topic -> missing.remove(topic.name()));
         if (!missing.isEmpty()) {
             throw CommandFailure.of(
@@ -76,6 +101,17 @@ public final class Restore {
                     "it has: " + all.topics().stream().map(Topic::name).collect(Collectors.joining(", ")));
         }
         this.manifest = options.topics().isEmpty() ? all : all.only(options.topics());
+        Set<String> names = new HashSet<>();
+        for (Topic topic : manifest.topics()) {
+            if (!names.add(nameOf(topic))) {
+                throw CommandFailure.usage(
+                        "two topics would be restored as " + nameOf(topic), "give each its own name with --rename");
+            }
+        }
+    }
+
+    private String nameOf(Topic topic) {
+        return options.renames().getOrDefault(topic.name(), topic.name());
     }
 
     public Path backup() {
@@ -86,7 +122,7 @@ public final class Restore {
         return manifest;
     }
 
-    /** What would be restored. Fails if it cannot be, and changes nothing. */
+    /** The topics that would be restored; {@link #requireNoRefusals} names the others. Changes nothing. */
     public List<Planned> plan() throws Exception {
         requireFiles();
         ClusterDescription cluster = Workers.answer(client.admin().describeCluster());
@@ -100,19 +136,34 @@ public final class Restore {
             int replicas = options.replicas() > 0
                     ? options.replicas()
                     : oddAtMost(Math.min(topic.replicas(), cluster.nodes().size()));
-            if (existing.contains(topic.name())) {
+            if (existing.contains(nameOf(topic))) {
                 if (!options.proceed()) {
-                    throw exists(topic);
+                    throw exists(nameOf(topic));
                 }
-                planned.add(new Planned(topic, replicas, Duration.ZERO, 0));
+                planned.add(new Planned(topic, nameOf(topic), replicas, Duration.ZERO, 0));
             } else {
-                planned.add(planned(
-                        topic,
-                        replicas,
-                        Workers.answer(client.admin().createTopic(wanted(topic, replicas), ChangeMode.DRY_RUN))));
+                create(topic, replicas, ChangeMode.DRY_RUN)
+                        .ifPresent(made -> planned.add(planned(topic, replicas, made)));
             }
         }
         return planned;
+    }
+
+    /** Fails if the cluster has refused a part of the plan. */
+    public void requireNoRefusals() {
+        refusals.throwIfAny("the cluster refuses a part of the backup", "--apply restores the rest");
+    }
+
+    /** Empty if the cluster refuses the topic. */
+    private Optional<io.raftlog.client.admin.Topic> create(Topic topic, int replicas, ChangeMode mode)
+            throws Exception {
+        var made = refusals.attempt(
+                "topic " + topic.name(),
+                () -> Workers.answer(client.admin().createTopic(wanted(topic, replicas), mode)));
+        if (made.isEmpty()) {
+            refusals.advise("--rename OLD=NEW gives a topic another name, --config KEY=VALUE another setting");
+        }
+        return made;
     }
 
     private static int oddAtMost(int count) {
@@ -122,7 +173,7 @@ public final class Restore {
     private NewTopic wanted(Topic topic, int replicas) {
         Map<String, String> configs = new HashMap<>(topic.configs());
         configs.putAll(options.configs());
-        return NewTopic.of(topic.name())
+        return NewTopic.of(nameOf(topic))
                 .withPartitions(topic.partitions().size())
                 .withReplicationFactor(replicas)
                 .withConfigs(configs);
@@ -136,6 +187,7 @@ public final class Restore {
         long expired = Instant.now().toEpochMilli() - retentionMs;
         return new Planned(
                 topic,
+                made.name(),
                 replicas,
                 Duration.ofMillis(Math.max(0, retentionMs)),
                 retentionMs < 0
@@ -146,12 +198,12 @@ public final class Restore {
                                 .sum());
     }
 
-    private CommandFailure exists(Topic topic) {
+    private CommandFailure exists(String name) {
         return CommandFailure.of(
                 ErrorCode.TOPIC_EXISTS,
-                "topic " + topic.name() + " exists on the cluster " + client.clusterId(),
-                "restore to a new cluster, or choose other topics with --topic",
-                "or delete this one first:  raftlog topic delete " + topic.name(),
+                "topic " + name + " exists on the cluster " + client.clusterId(),
+                "restore to a new cluster, choose other topics with --topic, or another name with --rename",
+                "or delete this one first:  raftlog topic delete " + name,
                 "if a restoration was interrupted, --continue completes it");
     }
 
@@ -190,60 +242,98 @@ public final class Restore {
             if (group.members() > 0 && restored.contains(group.groupId())) {
                 throw CommandFailure.of(
                         ErrorCode.GROUP_NOT_EMPTY,
-                        "group " + group.groupId() + " has running members, and its offsets are to be restored",
+                        "group " + Names.printable(group.groupId())
+                                + " has running members, and its offsets are to be restored",
                         "stop them until the restoration is done");
             }
         }
     }
 
-    /** Creates the topics, writes their records, and commits the groups' offsets. */
-    public void apply(List<Planned> planned, IntConsumer written) throws Exception {
-        Map<String, UUID> ids = new HashMap<>();
-        for (io.raftlog.client.admin.Topic topic :
-                Workers.answer(client.admin().copies().topics())) {
-            ids.put(topic.name(), topic.id());
-        }
+    /**
+     * Creates the topics, writes their records, and restores the groups' offsets and settings. Fails in the end if anything was refused,
+     * also in the plan.
+     *
+     * @param written told how many bytes were written, by several threads
+     * @param warnings told about each batch that is skipped, by several threads
+     */
+    public void apply(List<Planned> planned, IntConsumer written, Consumer<String> warnings) throws Exception {
+        Map<String, UUID> existing = Workers.answer(client.admin().copies().topics()).stream()
+                .collect(Collectors.toMap(io.raftlog.client.admin.Topic::name, io.raftlog.client.admin.Topic::id));
         long producerId = Workers.answer(client.admin().copies().newProducerId());
+        Map<String, UUID> ids = new HashMap<>();
         List<Callable<Void>> tasks = new ArrayList<>();
         for (Planned each : planned) {
             Topic topic = each.topic();
-            if (!ids.containsKey(topic.name())) {
-                ids.put(
-                        topic.name(),
-                        Workers.answer(client.admin().createTopic(wanted(topic, each.replicas())))
-                                .id());
+            UUID id = existing.containsKey(each.name())
+                    ? existing.get(each.name())
+                    : create(topic, each.replicas(), ChangeMode.APPLY)
+                            .map(io.raftlog.client.admin.Topic::id)
+                            .orElse(null);
+            if (id == null) {
+                continue;
             }
+            ids.put(topic.name(), id);
             for (Partition partition : topic.partitions()) {
-                PartitionId id = new PartitionId(Objects.requireNonNull(ids.get(topic.name())), partition.partition());
+                var name = new TopicPartition(each.name(), partition.partition());
+                var restore = new PartitionRestore(
+                        client, new PartitionId(id, partition.partition()), name, producerId, written);
+                Path files = BackupFolder.of(backup, topic.name(), partition.partition());
                 tasks.add(() -> {
-                    new PartitionRestore(
-                                    client,
-                                    id,
-                                    new TopicPartition(topic.name(), partition.partition()),
-                                    producerId,
-                                    written)
-                            .run(partition, BackupFolder.of(backup, topic.name(), partition.partition()));
+                    refusals.run(
+                            "partition " + name,
+                            () -> restore.run(partition, files, invalid -> skips(invalid, warnings)));
                     return null;
                 });
             }
         }
         Workers.run(tasks);
-        for (Group group : manifest.groups()) {
-            commit(group, ids);
+        for (Group group : manifest.only(ids.keySet()).groups()) {
+            refusals.run("group \"" + Names.printable(group.id()) + "\"", () -> commit(group, ids));
+        }
+        setGroupConfigs();
+        refusals.throwIfAny(
+                "the backup is restored, except for these parts",
+                "remove the cause, and complete the restoration with --continue");
+    }
+
+    /** A group that has settings on the cluster keeps them: they are newer, or replace ones that were refused. */
+    private void setGroupConfigs() throws Exception {
+        Copies copies = client.admin().copies();
+        Map<String, Map<String, String>> missing = new TreeMap<>(manifest.groupConfigs());
+        missing.keySet().removeAll(Workers.answer(copies.groupConfigs()).keySet());
+        for (var group : missing.entrySet()) {
+            refusals.run(
+                    "settings of group \"" + Names.printable(group.getKey()) + "\"",
+                    () -> Workers.answer(copies.setGroupConfigs(group.getKey(), group.getValue())));
         }
     }
 
-    private void commit(Group group, Map<String, UUID> ids) throws Exception {
-        List<CommittedOffset> offsets = group.offsets().stream()
-                .map(each -> new CommittedOffset(
-                        new PartitionId(Objects.requireNonNull(ids.get(each.topic())), each.partition()),
-                        each.offset(),
-                        each.metadata()))
-                .toList();
-        for (int from = 0; from < offsets.size(); from += MOST_OFFSETS) {
-            Workers.answer(client.admin()
-                    .copies()
-                    .commit(group.id(), offsets.subList(from, Math.min(offsets.size(), from + MOST_OFFSETS))));
+    private boolean skips(String invalidBatch, Consumer<String> warnings) {
+        if (options.skipInvalidBatches()) {
+            warnings.accept("skipped " + invalidBatch);
+        } else {
+            refusals.addInvalidBatch(invalidBatch);
+            refusals.advise("a partition is restored up to its first invalid batch");
         }
+        return options.skipInvalidBatches();
+    }
+
+    private void commit(Group group, Map<String, UUID> ids) throws Exception {
+        List<CommittedOffset> offsets = new ArrayList<>();
+        int bytes = 0;
+        for (GroupOffset each : group.offsets()) {
+            if (bytes > MAX_COMMIT_BYTES) {
+                Workers.answer(client.admin().copies().commit(group.id(), offsets));
+                offsets = new ArrayList<>();
+                bytes = 0;
+            }
+            offsets.add(new CommittedOffset(
+                    new PartitionId(Objects.requireNonNull(ids.get(each.topic())), each.partition()),
+                    each.offset(),
+                    each.metadata()));
+            bytes += OFFSET_BYTES
+                    + (group.id() + each.topic() + each.metadata()).getBytes(StandardCharsets.UTF_8).length;
+        }
+        Workers.answer(client.admin().copies().commit(group.id(), offsets));
     }
 }

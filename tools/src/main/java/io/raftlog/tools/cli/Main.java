@@ -80,6 +80,8 @@ public final class Main {
         Stdio stdio = root.stdio();
         CommandLine line = new CommandLine(root)
                 .setCaseInsensitiveEnumValuesAllowed(true)
+                // An id, a key or a position may begin with @.
+                .setExpandAtFiles(false)
                 .setUsageHelpAutoWidth(true)
                 .setUsageHelpLongOptionsMaxWidth(32)
                 .setErr(stdio.err())

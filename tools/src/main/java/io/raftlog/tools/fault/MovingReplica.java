@@ -9,6 +9,7 @@ import io.raftlog.client.admin.Topic;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.common.Futures;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -40,6 +41,22 @@ public record MovingReplica(int node, boolean calledOff, long seed) implements N
     @Override
     public void inject(Testbed testbed) {
         var chance = new Random(seed);
+        while (true) {
+            try {
+                move(testbed, chance);
+                return;
+            } catch (IllegalStateException e) {
+                // Clients may delete the topic after it was chosen.
+                if (!(e.getCause() instanceof ExecutionException failure
+                        && failure.getCause() instanceof RefusedException refused
+                        && refused.code() == ErrorCode.UNKNOWN_TOPIC)) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private void move(Testbed testbed, Random chance) {
         try (RaftlogClient client = RaftlogClient.connect(testbed.cluster().clientConfig())) {
             List<ReplicaTarget> possible = answer(client.admin().listTopics()).stream()
                     .flatMap(topic -> topic.partitions().stream()

@@ -18,19 +18,19 @@ import java.util.zip.CRC32C;
  *
  * @param value unique in a run: {@code lane << 40 | counter}
  */
-record CheckedValue(long value, String key, int padding) {
+public record CheckedValue(long value, String key, int padding) {
     private static final int CRC_BYTES = 4;
     private static final int FIXED_BYTES = CRC_BYTES + 4 + 8 + 2;
     private static final int LANE_SHIFT = 40;
 
-    CheckedValue {
+    public CheckedValue {
         if (padding < 0) {
             throw new IllegalArgumentException("padding " + padding + " is negative");
         }
     }
 
     /** A value that is unique among all lanes. */
-    static long value(int lane, long counter) {
+    public static long value(int lane, long counter) {
         if (counter < 0 || counter >= 1L << LANE_SHIFT) {
             throw new IllegalArgumentException("counter " + counter + " does not fit");
         }
@@ -41,11 +41,11 @@ record CheckedValue(long value, String key, int padding) {
         return Arrays.equals(bytes, keyBytes());
     }
 
-    byte[] keyBytes() {
+    public byte[] keyBytes() {
         return key.getBytes(StandardCharsets.UTF_8);
     }
 
-    byte[] encode() {
+    public byte[] encode() {
         byte[] keyBytes = keyBytes();
         byte[] bytes = new byte[FIXED_BYTES + keyBytes.length + padding];
         ByteBuffer out = ByteBuffer.wrap(bytes);

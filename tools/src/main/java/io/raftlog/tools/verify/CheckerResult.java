@@ -45,6 +45,7 @@ record CheckerResult(String verdict, Map<String, Long> anomalies, List<String> e
             ErrorCode.OFFSET_OUT_OF_RANGE,
             ErrorCode.CORRUPT_BATCH,
             ErrorCode.UNSUPPORTED_BATCH,
+            ErrorCode.INVALID_RECORD,
             ErrorCode.OUT_OF_ORDER_SEQUENCE,
             ErrorCode.UNKNOWN_PRODUCER,
             ErrorCode.STALE_PRODUCER_EPOCH,

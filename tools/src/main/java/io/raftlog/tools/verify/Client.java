@@ -1,7 +1,7 @@
 package io.raftlog.tools.verify;
 
 /** A client of the workload. It is restarted after failures until the workload is over. */
-interface Client {
+public interface Client {
     /** Part of its thread's name. */
     String name();
 
@@ -12,4 +12,7 @@ interface Client {
 
     /** Closes what it has kept between its lives. Called once, after the last. */
     default void end() {}
+
+    /** Makes its last operations, after {@link #end}, when all faults are healed and the nodes have restarted. */
+    default void finish() throws InterruptedException {}
 }

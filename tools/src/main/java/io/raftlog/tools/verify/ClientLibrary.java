@@ -1,6 +1,5 @@
 package io.raftlog.tools.verify;
 
-import io.raftlog.client.ProducerRecord;
 import io.raftlog.client.RebalanceListener;
 import io.raftlog.model.TopicPartition;
 import java.io.IOException;
@@ -8,7 +7,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
@@ -17,7 +15,7 @@ import java.util.function.Function;
  *
  * <p>Thread-safe. Whatever it opens has connections of its own, and is confined to one thread.
  */
-public interface ClientLibrary {
+public interface ClientLibrary extends Processor {
     /** How long a sender waits for more records of a batch. */
     Duration LINGER = Duration.ofMillis(2);
 
@@ -34,25 +32,15 @@ public interface ClientLibrary {
     RecordReader member(String group, String topic, RebalanceListener listener);
 
     /**
-     * Reads a topic as a member of a group, and writes what the function makes of each record, exactly once. Works until it is told to
-     * stop.
-     *
-     * @param member unique in the group; the next one with this name continues
-     * @param function called by several threads, and again for records whose output was not committed
-     */
-    void process(
-            String group,
-            String member,
-            String topic,
-            Function<ReadRecord, List<ProducerRecord<byte[], byte[]>>> function,
-            BooleanSupplier running)
-            throws InterruptedException;
-
-    /**
      * Makes producers of transactions of their transactional id, the latest of which fences the others. Empty if the library leaves
      * transactions to members of groups.
      */
     Optional<Function<String, TransactionalSender>> transactionalSenders();
+
+    /** Clients for what only this library can do. Their topics and groups have names of {@link WorkloadPlan#ownName}. */
+    default List<Client> ownWorkloads(WorkloadPlan plan, Journal journal, Stop stop) {
+        return List.of();
+    }
 
     /** For the topics of one run. */
     ClusterHealth health(WorkloadPlan workload);
@@ -63,7 +51,7 @@ public interface ClientLibrary {
     /** Without retention, which would look like loss. */
     void createTopic(WorkloadPlan workload) throws IOException;
 
-    /** Deletes the topic and the group of a run. */
+    /** Deletes the topics and groups of a run. */
     void delete(WorkloadPlan workload) throws IOException;
 
     /** What the group of a run has committed. */

@@ -6,6 +6,8 @@ import io.raftlog.tools.verify.VerifyResult.Counts;
 import io.raftlog.tools.verify.VerifyResult.FaultDone;
 import io.raftlog.tools.verify.VerifyResult.Replicas;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -40,7 +42,13 @@ record Conclusion(
     private VerifyResult result(ReportFolder report, CheckerResult judgement) {
         // If all requested faults were skipped, nothing was tested.
         boolean faultsWanted = plan.faults().isPresent() || !plan.skipped().isEmpty();
-        List<String> vacuous = InsufficientCoverage.reasons(tally.acknowledged(), faultsWanted, faults, finallyRead);
+        List<String> vacuous = new ArrayList<>(
+                InsufficientCoverage.reasons(tally.acknowledgedAfterRampUp(), faultsWanted, faults, finallyRead));
+        Map<String, Map<String, Long>> workloads = new LinkedHashMap<>();
+        tally.activities().forEach((name, activity) -> {
+            workloads.put(name, activity.counts());
+            activity.shortfalls(plan.duration()).forEach(shortfall -> vacuous.add(name + ": " + shortfall));
+        });
         Map<String, Long> byKind = faults.stream()
                 .collect(Collectors.groupingBy(InjectedFault::kind, TreeMap::new, Collectors.counting()));
         return new VerifyResult(
@@ -57,6 +65,7 @@ record Conclusion(
                                 + finallyRead.values().stream()
                                         .mapToLong(Long::longValue)
                                         .sum()),
+                workloads,
                 tally.pace().longestGap().toNanos() / 1e6,
                 byKind,
                 faults.stream().map(this::done).toList(),

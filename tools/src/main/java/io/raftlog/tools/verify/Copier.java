@@ -20,14 +20,14 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>Its functions are called by several threads.
  */
-final class Copier implements Client {
+public final class Copier implements Client {
     /** The first lane of copies; those of other records are below. */
     private static final int FIRST_LANE = 1_000;
 
     private static final int MOST_SECONDS = 20;
 
     private final int number;
-    private final ClientLibrary clients;
+    private final Processor processor;
     private final WorkloadPlan plan;
     private final WorkloadPlan copies;
     private final Journal journal;
@@ -35,9 +35,9 @@ final class Copier implements Client {
     private final Random chance;
     private final AtomicLong counter = new AtomicLong();
 
-    Copier(int number, ClientLibrary clients, WorkloadPlan plan, Journal journal, Stop stop) {
+    public Copier(int number, Processor processor, WorkloadPlan plan, Journal journal, Stop stop) {
         this.number = number;
-        this.clients = clients;
+        this.processor = processor;
         this.plan = plan;
         this.copies = plan.copies();
         this.journal = journal;
@@ -57,7 +57,7 @@ final class Copier implements Client {
         long process = journal.newProcess();
         journal.recorder().invoke(process, "process", EventPayload.NOTHING, Details.NONE);
         try {
-            clients.process(
+            processor.process(
                     copies.group(),
                     name(),
                     plan.topic(),

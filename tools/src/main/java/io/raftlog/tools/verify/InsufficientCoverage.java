@@ -12,6 +12,7 @@ final class InsufficientCoverage {
     private InsufficientCoverage() {}
 
     /**
+     * @param acknowledged the sends after the ramp-up
      * @param faults the injected faults; empty if none were wanted
      * @param finallyRead the number of records in the final read of each topic
      */
@@ -19,7 +20,7 @@ final class InsufficientCoverage {
             long acknowledged, boolean faultsWanted, List<InjectedFault> faults, Map<String, Long> finallyRead) {
         List<String> reasons = new ArrayList<>();
         if (acknowledged < LEAST_ACKNOWLEDGED) {
-            reasons.add(acknowledged + " sends were acknowledged, fewer than " + LEAST_ACKNOWLEDGED);
+            reasons.add(acknowledged + " sends were acknowledged after the ramp-up, fewer than " + LEAST_ACKNOWLEDGED);
         }
         if (faultsWanted && faults.stream().noneMatch(InjectedFault::bit)) {
             reasons.add(faults.isEmpty() ? "no fault was injected" : "no fault had any effect");

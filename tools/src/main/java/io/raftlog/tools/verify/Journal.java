@@ -1,5 +1,6 @@
 package io.raftlog.tools.verify;
 
+import io.raftlog.client.Header;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.common.Futures;
 import io.raftlog.history.Details;
@@ -22,7 +23,10 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>Thread-safe.
  */
-final class Journal {
+public final class Journal {
+    /** A tombstone has no value, so it carries what identifies it in this header. */
+    public static final String TOMBSTONE_HEADER = "tombstone";
+
     private final HistoryRecorder recorder;
     private final WorkloadCounters tally;
     private final AtomicLong processes = new AtomicLong();
@@ -32,7 +36,7 @@ final class Journal {
         this.tally = tally;
     }
 
-    HistoryRecorder recorder() {
+    public HistoryRecorder recorder() {
         return recorder;
     }
 
@@ -40,8 +44,13 @@ final class Journal {
         return tally;
     }
 
+    /** The counts of the workload with this name, for the report. */
+    public Activity activity(String workload) {
+        return tally.activities().computeIfAbsent(workload, name -> new Activity());
+    }
+
     /** A process number that was never used before. */
-    long newProcess() {
+    public long newProcess() {
         return processes.incrementAndGet();
     }
 
@@ -49,7 +58,7 @@ final class Journal {
      * Records a failure. Returns whether the outcome is unknown: then the process is over, and the client needs a new
      * one.
      */
-    boolean failed(long process, String function, EventPayload asked, Details details, Throwable failure) {
+    public boolean failed(long process, String function, EventPayload asked, Details details, Throwable failure) {
         Throwable cause = Futures.cause(failure);
         if (cause instanceof RaftlogException known) {
             Details told = details.with("err", known.code().name()).with("why", String.valueOf(known.getMessage()));
@@ -73,7 +82,7 @@ final class Journal {
                 && known.code().retriable();
     }
 
-    static EventPayload asked(TopicPartition partition, long value) {
+    public static EventPayload asked(TopicPartition partition, long value) {
         return EventPayload.of(send(partition, value));
     }
 
@@ -81,17 +90,17 @@ final class Journal {
         return new MicroOp.Send(TopicScan.key(partition), Value.of(value));
     }
 
-    static EventPayload sent(TopicPartition partition, long offset, long value) {
+    public static EventPayload sent(TopicPartition partition, long offset, long value) {
         return EventPayload.of(new MicroOp.Sent(TopicScan.key(partition), offset, Value.of(value)));
     }
 
     /** The payload of a poll. */
-    static EventPayload polling() {
+    public static EventPayload polling() {
         return EventPayload.of(new MicroOp.Poll());
     }
 
     /** The records of a poll, by partition and in order. Values with a wrong checksum are unreadable. */
-    static EventPayload polled(Iterable<ReadRecord> records) {
+    public static EventPayload polled(Iterable<ReadRecord> records) {
         return EventPayload.of(new MicroOp.Polled(reads(records)));
     }
 
@@ -104,9 +113,16 @@ final class Journal {
         return reads;
     }
 
-    static Value value(ReadRecord record) {
+    public static Value value(ReadRecord record) {
         byte[] key = record.key();
         byte[] bytes = record.value();
+        Header tombstone = record.headers().stream()
+                .filter(header -> header.key().equals(TOMBSTONE_HEADER))
+                .findFirst()
+                .orElse(null);
+        if (tombstone != null) {
+            bytes = bytes == null ? tombstone.value() : null;
+        }
         if (key == null || bytes == null) {
             return Value.UNREADABLE;
         }
@@ -116,7 +132,7 @@ final class Journal {
                 .orElse(Value.UNREADABLE);
     }
 
-    static EventPayload offsets(Map<TopicPartition, Long> offsets) {
+    public static EventPayload offsets(Map<TopicPartition, Long> offsets) {
         Map<String, OptionalLong> byKey = new LinkedHashMap<>();
         offsets.forEach((partition, offset) -> byKey.put(TopicScan.key(partition), OptionalLong.of(offset)));
         return new EventPayload.Offsets(byKey);

@@ -7,8 +7,11 @@ import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.error.RaftlogException;
+import io.raftlog.model.PartitionId;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -83,16 +86,38 @@ final class Observer implements ClusterHealth {
                         .map(move -> "a replica of " + move.partition() + " is moving: " + move.phase())
                         .toList())
                 .orElse(List.of("the cluster does not report its replica moves")));
-        List<String> topics =
-                workload.topics().stream().map(WorkloadPlan::topic).toList();
+
         answer(client.admin().listTopics()).orElse(List.of()).stream()
-                .filter(found -> topics.contains(found.name()))
+                .filter(found -> workload.topics().stream().anyMatch(plan -> plan.isOwnName(found.name())))
                 .forEach(found -> found.partitions()
                         .forEach(partition -> problemsOf(found.name(), partition, replicas, quiet, problems)));
         if (quiet && workload.copiers() > 0) {
             problems.addAll(unfinishedTransactions());
         }
         return problems;
+    }
+
+    /** The partitions that exist, by the name of their directory; empty if the cluster does not answer. */
+    Optional<Map<String, ReplicaComparison.Cleanup>> partitions() throws InterruptedException {
+        return answer(client.admin().listTopics()).map(topics -> {
+            Map<String, ReplicaComparison.Cleanup> partitions = new HashMap<>();
+            topics.forEach(topic -> topic.partitions()
+                    .forEach(partition -> partitions.put(
+                            new PartitionId(topic.id(), partition.partition())
+                                    .asUuid()
+                                    .toString(),
+                            cleanup(topic))));
+            return partitions;
+        });
+    }
+
+    private ReplicaComparison.Cleanup cleanup(Topic topic) {
+        if (topic.configs().getOrDefault("cleanup.policy", "").contains("compact")) {
+            return ReplicaComparison.Cleanup.COMPACTION;
+        }
+        boolean keepsAll =
+                workload.topics().stream().anyMatch(plan -> plan.topic().equals(topic.name()));
+        return keepsAll ? ReplicaComparison.Cleanup.NONE : ReplicaComparison.Cleanup.DELETION;
     }
 
     /** Readers wait for these. */

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Thread-safe.
  */
-final class Stop {
+public final class Stop {
     private final CountDownLatch latch = new CountDownLatch(1);
 
     void request() {
@@ -21,7 +21,7 @@ final class Stop {
     }
 
     /** Waits at most this long; returns whether it is time to stop. */
-    boolean await(Duration atMost) throws InterruptedException {
+    public boolean await(Duration atMost) throws InterruptedException {
         return latch.await(atMost.toNanos(), TimeUnit.NANOSECONDS);
     }
 }

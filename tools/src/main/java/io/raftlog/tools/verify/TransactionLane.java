@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Confined to its thread.
  */
-final class TransactionLane implements Client {
+public final class TransactionLane implements Client {
     /** The first lane of these records; those of other clients are below. */
     private static final int FIRST_LANE = 2_000;
 
@@ -40,7 +40,7 @@ final class TransactionLane implements Client {
     private long counter;
     private @Nullable TransactionalSender replaced;
 
-    TransactionLane(
+    public TransactionLane(
             int number, Function<String, TransactionalSender> senders, WorkloadPlan plan, Journal journal, Stop stop) {
         this.number = number;
         this.senders = senders;
@@ -99,14 +99,11 @@ final class TransactionLane implements Client {
         try {
             sender.begin();
             written = send(sender, records);
-            if (!commits) {
-                sender.abort();
-            }
         } catch (RaftlogException e) {
             return neverCommitted(process, asked, false);
         }
         if (!commits) {
-            return neverCommitted(process, asked, true);
+            return neverCommitted(process, asked, abort(sender));
         }
         try {
             sender.commit();
@@ -115,6 +112,19 @@ final class TransactionLane implements Client {
             return true;
         } catch (RaftlogException e) {
             journal.failed(process, "txn", asked, Details.NONE, e);
+            return false;
+        }
+    }
+
+    /** Returns whether the producer may continue. */
+    private boolean abort(TransactionalSender sender) {
+        try {
+            sender.abort();
+            return true;
+        } catch (RaftlogException e) {
+            // Kafka's producer allows no commit while an abort is pending.
+            replaced = null;
+            sender.abandon();
             return false;
         }
     }

@@ -84,12 +84,14 @@ public final class Verification {
         ReplicaComparison replicas;
         try (HistoryRecorder recorder = HistoryRecorder.create(report.history())) {
             Journal journal = new Journal(recorder, tally);
-            faults = work(journal);
-            finallyRead = aftermath(journal);
+            try (Workload workload = new Workload(subject.clients(), plan.workload(), journal)) {
+                faults = work(workload, journal);
+                finallyRead = aftermath(workload, journal);
+            }
             if (subject.testbed().isPresent()) {
                 story.accept("comparing the replicas' files");
             }
-            replicas = subject.compareReplicas();
+            replicas = subject.compareReplicas(plan.workload());
             problems.addAll(replicas.differences());
             ifOurs(
                     "reading the nodes' logs",
@@ -101,32 +103,29 @@ public final class Verification {
     }
 
     /** Runs the workload with the faults; returns the injected ones. */
-    private List<InjectedFault> work(Journal journal) throws InterruptedException {
+    private List<InjectedFault> work(Workload workload, Journal journal) throws InterruptedException {
+        workload.start();
         long now = System.nanoTime();
         long until = now + plan.duration().toNanos();
-        try (Workload workload = new Workload(subject.clients(), plan.workload(), journal)) {
-            workload.start();
-            List<InjectedFault> faults = List.of();
-            if (subject.testbed().isPresent() && plan.faults().isPresent()) {
-                faults = breakThings(
-                        subject.testbed().get(),
-                        plan.faults().get(),
-                        journal,
-                        now + plan.faultsWithin().toNanos());
-            }
-            if (problems.isEmpty()) {
-                Thread.sleep(
-                        Math.max(0, Duration.ofNanos(until - System.nanoTime()).toMillis()));
-            } else {
-                story.accept("ending early: " + String.join("; ", problems));
-            }
-            ifOurs("healing everything", subject::heal);
-            problems.addAll(workload.finish().stream()
-                    .map(name -> name + " hangs: what it asked for was never answered")
-                    .toList());
-            problems.addAll(workload.surprises());
-            return faults;
+        List<InjectedFault> faults = List.of();
+        if (subject.testbed().isPresent() && plan.faults().isPresent()) {
+            faults = breakThings(
+                    subject.testbed().get(),
+                    plan.faults().get(),
+                    journal,
+                    now + plan.faultsWithin().toNanos());
         }
+        if (problems.isEmpty()) {
+            Thread.sleep(Math.max(0, Duration.ofNanos(until - System.nanoTime()).toMillis()));
+        } else {
+            story.accept("ending early: " + String.join("; ", problems));
+        }
+        ifOurs("healing everything", subject::heal);
+        problems.addAll(workload.finish().stream()
+                .map(name -> name + " hangs: what it asked for was never answered")
+                .toList());
+        problems.addAll(workload.surprises());
+        return faults;
     }
 
     private List<InjectedFault> breakThings(
@@ -144,7 +143,7 @@ public final class Verification {
     }
 
     /** Returns the number of records in each topic. */
-    private Map<String, Long> aftermath(Journal journal) throws InterruptedException {
+    private Map<String, Long> aftermath(Workload workload, Journal journal) throws InterruptedException {
         if (subject.testbed().isPresent()) {
             // A restart would hide a replica that hangs, so all must be level before.
             awaitRest("before the restart");
@@ -157,6 +156,10 @@ public final class Verification {
                 read.put(topic.topic(), new FinalRead(subject.clients(), topic, journal).record());
             }
         });
+        problems.addAll(workload.lastOperations());
+        if (subject.testbed().isPresent()) {
+            awaitRest("after the last operations");
+        }
         return read;
     }
 

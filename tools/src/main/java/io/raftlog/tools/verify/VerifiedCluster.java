@@ -42,14 +42,22 @@ record VerifiedCluster(ClientLibrary clients, Duration patience, Optional<Testbe
     }
 
     /** Stops the nodes and compares their disks. */
-    ReplicaComparison compareReplicas() throws IOException {
+    ReplicaComparison compareReplicas(WorkloadPlan workload) throws IOException, InterruptedException {
         if (testbed.isEmpty()) {
             return new ReplicaComparison(0, 0, List.of());
         }
+        Optional<Map<String, ReplicaComparison.Cleanup>> partitions;
+        try (Observer observer = observer(testbed.get(), workload)) {
+            partitions = observer.partitions();
+        }
         testbed.get().cluster().stop();
+        if (partitions.isEmpty()) {
+            return new ReplicaComparison(
+                    0, 0, List.of("no replicas were compared: the cluster does not list its topics"));
+        }
         Map<Integer, Path> data =
                 testbed.get().cluster().nodes().stream().collect(Collectors.toMap(NodeReport::id, NodeReport::data));
-        return ReplicaComparison.of(data);
+        return ReplicaComparison.of(data, partitions.get());
     }
 
     List<NodeReport> nodes() {

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 /**
  * The settings of a run.
  *
- * @param duration of the workload; faults may extend it
+ * @param duration of the workload, after its ramp-up; faults may extend it
  * @param faultsWithin faults that have not begun by then are dropped
  * @param faults one after the other; empty for none
  * @param skipped requested faults that are not possible, with the reason

@@ -7,6 +7,7 @@ import java.util.Map;
  * The result of a run. Times are seconds since its start.
  *
  * @param verdict {@code valid}, {@code invalid}, {@code unknown} (the checker could not decide) or {@code vacuous}
+ * @param workloads what each workload with topics or a protocol of its own has done
  * @param anomalies the number of each anomaly, root causes first
  * @param problems found by the run itself, not in the history
  * @param vacuous why the run proves nothing, even without anomalies
@@ -17,6 +18,7 @@ public record VerifyResult(
         long seed,
         double seconds,
         Counts operations,
+        Map<String, Map<String, Long>> workloads,
         double longestGapMs,
         Map<String, Long> faults,
         List<FaultDone> timeline,

@@ -4,8 +4,10 @@ import io.raftlog.client.error.RaftlogException;
 import io.raftlog.common.DaemonThreads;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
@@ -18,12 +20,24 @@ final class Workload implements AutoCloseable {
     /** Longer than any timeout of a client. */
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
+    /** The most that a stage of the ramp-up takes. */
+    private static final Duration STAGE_TIMEOUT = Duration.ofSeconds(30);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+
     private final Stop stop = new Stop();
+    private final WorkloadCounters counters;
+    private final double rate;
+    /** The indexes of the clients that begin a later stage of the ramp-up. */
+    private final Set<Integer> stageStarts = new HashSet<>();
+
+    private final List<Client> clients = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
     private final Queue<String> surprises = new ConcurrentLinkedQueue<>();
 
     Workload(ClientLibrary library, WorkloadPlan plan, Journal journal) {
-        List<Client> clients = new ArrayList<>();
+        counters = journal.tally();
+        rate = plan.rate();
         for (int lane = 1; lane <= plan.lanes(); lane++) {
             clients.add(new SendLane(lane, library, plan, journal, stop));
         }
@@ -34,16 +48,19 @@ final class Workload implements AutoCloseable {
             clients.add(new GroupWorkload(member, library, plan, journal, stop));
         }
         clients.add(new EndReader(library, plan, journal, stop));
+        stageStarts.add(clients.size());
         if (plan.copiers() > 0) {
-            addTransactions(clients, library, plan, journal);
+            addTransactions(library, plan, journal);
         }
+        stageStarts.add(clients.size());
+        clients.addAll(library.ownWorkloads(plan, journal, stop));
         for (Client client : clients) {
             Thread thread = DaemonThreads.create("verify-" + client.name(), () -> live(client));
             threads.add(thread);
         }
     }
 
-    private void addTransactions(List<Client> clients, ClientLibrary library, WorkloadPlan plan, Journal journal) {
+    private void addTransactions(ClientLibrary library, WorkloadPlan plan, Journal journal) {
         for (int number = 1; number <= plan.copiers(); number++) {
             int lane = number;
             clients.add(new Copier(lane, library, plan, journal, stop));
@@ -54,8 +71,27 @@ final class Workload implements AutoCloseable {
         clients.add(new EndReader(library, plan.copies(), journal, stop));
     }
 
-    void start() {
-        threads.forEach(Thread::start);
+    /**
+     * Starts the clients in stages: producers and consumers, then transactions, then the library's own workloads. Cold JVMs
+     * that get all clients at once answer later than the short request timeouts, and the retries keep them overloaded.
+     */
+    void start() throws InterruptedException {
+        for (int i = 0; i < threads.size(); i++) {
+            if (stageStarts.contains(i)) {
+                awaitOneSecondOfSends();
+            }
+            threads.get(i).start();
+        }
+        counters.endRampUp();
+    }
+
+    /** Takes longer on a slower machine. A cluster that acknowledges nothing is the checker's finding. */
+    private void awaitOneSecondOfSends() throws InterruptedException {
+        double target = counters.acknowledged() + rate;
+        long deadline = System.nanoTime() + STAGE_TIMEOUT.toNanos();
+        while (counters.acknowledged() < target && deadline - System.nanoTime() > 0) {
+            stop.await(POLL_INTERVAL);
+        }
     }
 
     private void live(Client client) {
@@ -96,6 +132,30 @@ final class Workload implements AutoCloseable {
             }
         }
         return hanging;
+    }
+
+    /** Lets all clients that have stopped make their last operations, at the same time; returns what failed. */
+    List<String> lastOperations() throws InterruptedException {
+        Queue<String> failures = new ConcurrentLinkedQueue<>();
+        List<Thread> finishing = new ArrayList<>();
+        for (int i = 0; i < clients.size(); i++) {
+            Client client = clients.get(i);
+            if (!threads.get(i).isAlive()) {
+                finishing.add(DaemonThreads.create("verify-" + client.name(), () -> {
+                    try {
+                        client.finish();
+                    } catch (InterruptedException | RuntimeException e) {
+                        failures.add(client.name() + " could not finish: " + e);
+                    }
+                }));
+            }
+        }
+        threads.addAll(finishing);
+        finishing.forEach(Thread::start);
+        for (Thread thread : finishing) {
+            thread.join();
+        }
+        return List.copyOf(failures);
     }
 
     /** Stops what still runs, without waiting. */

@@ -1,5 +1,7 @@
 package io.raftlog.tools.verify;
 
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -15,11 +17,18 @@ final class WorkloadCounters {
     private final LongAdder retried = new LongAdder();
     private final LongAdder read = new LongAdder();
     private final LongAdder operations = new LongAdder();
+    private final Map<String, Activity> activities = new ConcurrentSkipListMap<>();
     private final AckRate pace;
+    private volatile long acknowledgedInRampUp;
 
     WorkloadCounters(int partitions, long beganNanos) {
         acknowledged = new AtomicLongArray(partitions);
         pace = new AckRate(beganNanos);
+    }
+
+    /** By the name of the workload. */
+    Map<String, Activity> activities() {
+        return activities;
     }
 
     /** When sends were acknowledged. */
@@ -66,6 +75,15 @@ final class WorkloadCounters {
             sum += acknowledged.get(partition);
         }
         return sum;
+    }
+
+    /** All clients run from here on, and faults may begin. */
+    void endRampUp() {
+        acknowledgedInRampUp = acknowledged();
+    }
+
+    long acknowledgedAfterRampUp() {
+        return acknowledged() - acknowledgedInRampUp;
     }
 
     /** Sends whose first attempt had been written, but was acknowledged only by a retry. */

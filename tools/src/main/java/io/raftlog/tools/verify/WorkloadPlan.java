@@ -53,6 +53,16 @@ public record WorkloadPlan(
         return transactionalId.startsWith(copies().group() + "/");
     }
 
+    /** The name of a further topic or group of this run. */
+    public String ownName(String suffix) {
+        return topic + "." + suffix;
+    }
+
+    /** Whether this is its topic or group, or one of {@link #ownName}. */
+    public boolean isOwnName(String name) {
+        return name.equals(topic) || name.startsWith(ownName(""));
+    }
+
     /** One for each of its topics, this one first. */
     public List<WorkloadPlan> topics() {
         return copiers == 0 ? List.of(this) : List.of(this, copies());

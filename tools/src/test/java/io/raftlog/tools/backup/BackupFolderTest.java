@@ -147,7 +147,7 @@ class BackupFolderTest {
         for (RecordFile file : topic.files().toList()) {
             Files.writeString(partition.resolve(file.name()), "records");
         }
-        Manifest manifest = new Manifest(Manifest.FORMAT, "c", NOON, List.of(topic), List.of());
+        Manifest manifest = new Manifest(Manifest.FORMAT, "c", NOON, List.of(topic), List.of(), Map.of());
         BackupFolder.write(backup, manifest);
         return manifest;
     }

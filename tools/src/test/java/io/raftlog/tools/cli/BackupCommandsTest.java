@@ -4,22 +4,33 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.tools.backup.Backup;
+import io.raftlog.tools.cli.output.Json;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.common.utils.Crc32C;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -30,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 2, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class BackupCommandsTest {
     private static final int FIRST_PORT = 22_101;
+    private static final String SESSION_TIMEOUT = "consumer.session.timeout.ms";
 
     @TempDir
     private static Path folder;
@@ -93,6 +105,150 @@ class BackupCommandsTest {
                 .contains("raftlog topic delete orders");
         assertThat(run("restore", "backups", "--apply", "--continue")).startsWith("restored");
         assertThat(records()).isEqualTo(records);
+    }
+
+    @Test
+    void largeBatchesInTheTopicsCodecAreRestored() throws IOException {
+        run("topic", "create", "scans", "-p", "1", "-c", "compression.type=lz4", "-c", "max.message.bytes=50000000");
+        byte[] noise = new byte[7_500_000];
+        new Random(1).nextBytes(noise);
+        String lines = "a".repeat(5_000_000) + "\n" + Base64.getEncoder().encodeToString(noise) + "\n";
+        given(lines, "produce", "scans");
+
+        run("backup", "--to", "scans", "-t", "scans");
+        run("topic", "delete", "scans", "--yes");
+        run("restore", "scans", "--apply");
+
+        assertThat(Files.size(only(Path.of("scans"), "00000000000000000000.log")))
+                .as("the first record is compressed")
+                .isBetween(10_000_000L, 10_100_000L);
+        assertThat(run("consume", "scans", "-e").equals(lines))
+                .as("the same records")
+                .isTrue();
+    }
+
+    @Test
+    void refusedTopicsDoNotStopTheOthersAndAreRestoredWithAnotherNameOrSetting() throws IOException {
+        List<String> topics = List.of("named", "plain", "tuned");
+        run("topic", "create", "named", "-p", "1");
+        run("topic", "create", "plain", "-p", "1");
+        run("topic", "create", "tuned", "-p", "1", "-c", "flush.messages=7");
+        for (String topic : topics) {
+            given("a\nb\n", "produce", topic);
+            run("consume", topic, "-g", "audit", "-n", "1");
+        }
+        run("backup", "--to", "refused", "-t", String.join(",", topics));
+        topics.forEach(topic -> run("topic", "delete", topic, "--yes"));
+        Path manifest = only(Path.of("refused"), "backup.json");
+        Files.writeString(
+                manifest,
+                Files.readString(manifest).replace("\"7\"", "\"0\"").replace("\"named\"", "\"__consumer_offsets\""));
+        Path named = only(Path.of("refused"), "named");
+        Files.move(named, named.resolveSibling("__consumer_offsets"));
+
+        assertThat(refused("restore", "refused")).contains("is reserved", "--rename", "flush.messages", "--config");
+        assertThat(run("topic", "list")).doesNotContain("plain");
+        assertThat(refused("restore", "refused", "--apply")).contains("is reserved", "flush.messages", "--continue");
+        assertThat(run("consume", "plain", "-g", "audit", "-e")).isEqualTo("b\n");
+
+        assertThat(refused("restore", "refused", "--rename", "tuned=plain")).contains("two topics", "plain");
+        assertThat(refused("restore", "refused", "--rename", "none=other")).contains("has no topic none");
+        run("restore", "refused", "--apply", "--continue", "--rename=__consumer_offsets=named", "-cflush.messages=1");
+        for (String topic : topics) {
+            assertThat(run("consume", topic, "-g", "audit", "-e")).isEqualTo("b\n");
+        }
+    }
+
+    @Test
+    void anInvalidBatchStopsOnlyItsPartitionAndIsSkippedOnRequest() throws IOException {
+        run("topic", "create", "broken", "-p", "1");
+        run("topic", "create", "whole", "-p", "1");
+        List.of("a\n", "b\n", "c\n").forEach(line -> given(line, "produce", "broken"));
+        given("a\n", "produce", "whole");
+        run("backup", "--to", "invalid", "-t", "broken,whole");
+        run("topic", "delete", "broken", "--yes");
+        run("topic", "delete", "whole", "--yes");
+        Path file = only(Path.of("invalid"), "broken/0/00000000000000000000.log");
+        claimGzipInSecondOfThreeBatches(file, only(Path.of("invalid"), "backup.json"));
+        String batch = file + ": the batch with offsets 1 to 1 is invalid";
+
+        assertThat(refused("backup", "--verify", "invalid")).contains(batch, "--skip-invalid-batches");
+        assertThat(refused("restore", "invalid", "--apply")).contains(batch, "--skip-invalid-batches");
+        assertThat(run("consume", "whole", "-e")).isEqualTo("a\n");
+        assertThat(run("consume", "broken", "-e")).isEqualTo("a\n");
+
+        TestStdio command = TestStdio.create(folder, Map.of("RAFTLOG_BOOTSTRAP", cluster.bootstrapServers()), "");
+        assertThat(command.run("restore", "invalid", "--apply", "--continue", "--skip-invalid-batches"))
+                .isZero();
+        assertThat(command.said()).contains("skipped " + batch);
+        assertThat(run("consume", "broken", "-e", "-o", "jsonl"))
+                .hasLineCount(2)
+                .contains("\"offset\":0", "\"offset\":2");
+    }
+
+    @Test
+    void settingsOfGroupsAreRestoredUnlessTheGroupHasSome() throws Exception {
+        run("topic", "create", "timed", "-p", "1");
+        given("a\n", "produce", "timed");
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.kafkaServers()))) {
+            for (String group : List.of("lost", "changed", "odd")) {
+                run("consume", "timed", "-g", group, "-n", "1");
+                alterSessionTimeout(admin, group, OpType.SET, group.equals("odd") ? "51111" : "50000");
+            }
+            run("backup", "--to", "timed", "-t", "timed");
+            run("topic", "delete", "timed", "--yes");
+            alterSessionTimeout(admin, "lost", OpType.DELETE, "");
+            alterSessionTimeout(admin, "odd", OpType.DELETE, "");
+            alterSessionTimeout(admin, "changed", OpType.SET, "55000");
+            Path manifest = only(Path.of("timed"), "backup.json");
+            Files.writeString(manifest, Files.readString(manifest).replace("\"51111\"", "\"1\""));
+
+            assertThat(refused("restore", "timed", "--apply")).contains("settings of group \"odd\"", SESSION_TIMEOUT);
+
+            assertThat(sessionTimeout(admin, "lost")).isEqualTo("50000");
+            assertThat(sessionTimeout(admin, "changed")).isEqualTo("55000");
+            assertThat(sessionTimeout(admin, "odd")).isEqualTo("45000");
+
+            ObjectNode withoutSettings = (ObjectNode) Json.read(Files.readAllBytes(manifest));
+            assertThat(withoutSettings.remove("groupConfigs")).isNotNull();
+            Files.writeString(manifest, withoutSettings.toString());
+            assertThat(run("restore", "timed", "--apply", "--continue")).startsWith("restored");
+        }
+    }
+
+    private static void alterSessionTimeout(Admin admin, String group, OpType type, String value) throws Exception {
+        admin.incrementalAlterConfigs(Map.of(
+                        new ConfigResource(ConfigResource.Type.GROUP, group),
+                        List.of(new AlterConfigOp(new ConfigEntry(SESSION_TIMEOUT, value), type))))
+                .all()
+                .get();
+    }
+
+    private static String sessionTimeout(Admin admin, String group) throws Exception {
+        var resource = new ConfigResource(ConfigResource.Type.GROUP, group);
+        return admin.describeConfigs(List.of(resource))
+                .all()
+                .get()
+                .values()
+                .iterator()
+                .next()
+                .get(SESSION_TIMEOUT)
+                .value();
+    }
+
+    /** All checksums stay right, as if a producer had sent the batch like this. */
+    private static void claimGzipInSecondOfThreeBatches(Path file, Path manifest) throws IOException {
+        int crcAt = 17;
+        int attributesAt = 21;
+        byte[] bytes = Files.readAllBytes(file);
+        long before = Crc32C.compute(bytes, 0, bytes.length);
+        int size = bytes.length / 3;
+        ByteBuffer.wrap(bytes).putShort(size + attributesAt, (short) 1).putInt(size + crcAt, (int)
+                Crc32C.compute(bytes, size + attributesAt, size - attributesAt));
+        Files.write(file, bytes);
+        Files.writeString(
+                manifest,
+                Files.readString(manifest).replace(": " + before, ": " + Crc32C.compute(bytes, 0, bytes.length)));
     }
 
     private static String records() {

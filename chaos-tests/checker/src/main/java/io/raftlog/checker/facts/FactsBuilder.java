@@ -58,6 +58,9 @@ final class FactsBuilder {
             PartitionFacts partition = partition(write.key());
             Trace trace = partition.at(write.value());
             trace.written(operation);
+            if (operation.invoke().details().has("k")) {
+                partition.writtenWithKey();
+            }
             if (transaction) {
                 partition.writtenInTransaction();
             }

@@ -27,6 +27,7 @@ public final class PartitionFacts {
     private final List<RecordPlacement> placements = new ArrayList<>();
     private final List<Unreadable> unreadable = new ArrayList<>();
     private boolean inTransactions;
+    private boolean compacted;
     private boolean repeating;
     private Order order = Order.of(new long[0]);
     private @Nullable Scan scan;
@@ -88,6 +89,11 @@ public final class PartitionFacts {
         return inTransactions;
     }
 
+    /** Whether a send to it names a record key ({@code x.k}): then compaction may remove records. */
+    public boolean isCompacted() {
+        return compacted;
+    }
+
     /** Whether a value is at several offsets. */
     public boolean isRepeating() {
         return repeating;
@@ -99,6 +105,10 @@ public final class PartitionFacts {
 
     void writtenInTransaction() {
         inTransactions = true;
+    }
+
+    void writtenWithKey() {
+        compacted = true;
     }
 
     void place(Trace trace, long offset) {

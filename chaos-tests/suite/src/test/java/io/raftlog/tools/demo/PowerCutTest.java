@@ -19,12 +19,12 @@ import org.junit.jupiter.api.io.TempDir;
  * The power of all three nodes is cut at one moment, again and again, while records are written. The nodes start again
  * with nothing but what was forced, and everything that was acknowledged is there, once and in order.
  *
- * <p>{@code -Draftlog.power.cuts=20} for more of it, {@code -Draftlog.power.seed} for the same moments again.
+ * <p>{@code -Draftlog.power.cuts=20} for more of it, {@code -Draftlog.seed} for the same moments again.
  */
 @Slow("a cluster that loses power")
 class PowerCutTest {
     private static final int CUTS = Integer.getInteger("raftlog.power.cuts", 2);
-    private static final long SEED = Long.getLong("raftlog.power.seed", System.nanoTime());
+    private static final long SEED = Long.getLong("raftlog.seed", System.nanoTime());
     private static final int RECORDS = 40_000;
     private static final long DISK_BYTES = 1L << 30;
 

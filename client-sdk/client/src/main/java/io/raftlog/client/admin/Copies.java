@@ -4,6 +4,7 @@ import io.raftlog.client.error.RefusedException;
 import io.raftlog.model.PartitionId;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -40,7 +41,7 @@ public interface Copies {
      * keep their timestamps whatever the topic's settings are. All must be written by one producer with a {@linkplain
      * #newProducerId new id}, in sequence, one request after the other: then a repetition appends nothing twice.
      *
-     * @param batches 1 to 1000, with 8 MiB at most
+     * @param batches 1 to 1000, with 16 MiB at most
      * @return the offset after the last batch
      */
     CompletableFuture<Long> append(PartitionId partition, List<ByteBuffer> batches);
@@ -48,6 +49,15 @@ public interface Copies {
     /** The committed offsets of a group, in topics that exist. */
     CompletableFuture<List<CommittedOffset>> offsets(String groupId);
 
-    /** Commits offsets for a group that has no members, and creates the group if necessary. All or some may be refused. */
+    /**
+     * Commits offsets for a group that has no members, and creates the group if necessary. They may lie beyond the end of
+     * their partitions, as those of Kafka clients may. All or some may be refused.
+     */
     CompletableFuture<Void> commit(String groupId, List<CommittedOffset> offsets);
+
+    /** The settings of all groups that have any, by group id, without defaults. Such a group need not exist. */
+    CompletableFuture<Map<String, Map<String, String>>> groupConfigs();
+
+    /** Sets settings of a group, all or none. Its other settings stay. */
+    CompletableFuture<Void> setGroupConfigs(String groupId, Map<String, String> configs);
 }

@@ -22,14 +22,19 @@ import io.raftlog.protocol.v1.FetchRequest;
 import io.raftlog.protocol.v1.FetchedOffset;
 import io.raftlog.protocol.v1.FetchedPartition;
 import io.raftlog.protocol.v1.GetMetadataRequest;
+import io.raftlog.protocol.v1.GroupConfigs;
 import io.raftlog.protocol.v1.GroupsGrpc;
+import io.raftlog.protocol.v1.ListGroupConfigsRequest;
 import io.raftlog.protocol.v1.OffsetToCommit;
+import io.raftlog.protocol.v1.SetGroupConfigsRequest;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Sends these calls through a {@link ClusterRouter}. */
@@ -140,6 +145,7 @@ final class RoutedCopies implements Copies {
                                 .build())
                         .toList())
                 .setRewind(true)
+                .setCopies(true)
                 .build();
         return forApplications(router.askCoordinator(
                         GroupsGrpc.getCommitOffsetsMethod(),
@@ -152,6 +158,29 @@ final class RoutedCopies implements Copies {
                                         .findFirst()
                                         .orElse(null),
                         router.requestTimeout())
+                .thenAccept(answer -> {}));
+    }
+
+    @Override
+    public CompletableFuture<Map<String, Map<String, String>>> groupConfigs() {
+        return forApplications(router.change(
+                        GroupsGrpc.getListGroupConfigsMethod(),
+                        ListGroupConfigsRequest.getDefaultInstance(),
+                        answer -> answer.hasError() ? answer.getError() : null)
+                .thenApply(answer -> answer.getGroupsList().stream()
+                        .collect(Collectors.toUnmodifiableMap(GroupConfigs::getGroupId, GroupConfigs::getConfigsMap))));
+    }
+
+    @Override
+    public CompletableFuture<Void> setGroupConfigs(String groupId, Map<String, String> configs) {
+        return forApplications(router.change(
+                        GroupsGrpc.getSetGroupConfigsMethod(),
+                        SetGroupConfigsRequest.newBuilder()
+                                .setGroup(GroupConfigs.newBuilder()
+                                        .setGroupId(groupId)
+                                        .putAllConfigs(configs))
+                                .build(),
+                        answer -> answer.hasError() ? answer.getError() : null)
                 .thenAccept(answer -> {}));
     }
 

@@ -98,12 +98,11 @@ public final class RoutedCoordinatorClient implements CoordinatorClient {
     @Override
     public CompletableFuture<Map<PartitionId, Failure>> commit(
             MemberIdentity member, Map<PartitionId, Long> offsets, boolean rewind) {
-        return router.askCoordinator(
+        return router.askCoordinatorForEach(
                 GroupsGrpc.getCommitOffsetsMethod(),
                 request(member, offsets).setRewind(rewind).build(),
                 answer -> answer.hasError() ? answer.getError() : null,
-                answer -> CoordinatorResponses.refusals(offsets.keySet(), answer),
-                router.requestTimeout());
+                answer -> CoordinatorResponses.refusals(offsets.keySet(), answer));
     }
 
     @Override

@@ -99,7 +99,11 @@ final class PartitionSender {
 
     /** Batches must not exceed the topic's limit. A single record may; then the node refuses it. */
     private static int batchBytes(int wanted, CachedTopic topic) {
-        return Math.max(RecordBatch.HEADER_BYTES, Math.min(wanted, topic.maxMessageBytes()));
+        int limit = topic.maxMessageBytes();
+        // The limit also holds after the leader has compressed the batch, which makes noise larger: with snappy by a
+        // sixth.
+        int headroom = topic.isCompressedByLeader() ? limit / 6 + 64 : 0;
+        return Math.max(RecordBatch.HEADER_BYTES, Math.min(wanted, limit - headroom));
     }
 
     PartitionBuffer buffer() {

@@ -17,6 +17,7 @@ import java.util.UUID;
 public record CachedTopic(UUID id, TopicInfo info) {
     private static final String MAX_MESSAGE_BYTES = "max.message.bytes";
     private static final String CLEANUP_POLICY = "cleanup.policy";
+    private static final String COMPRESSION_TYPE = "compression.type";
     private static final String UNLIMITED = Integer.toString(Integer.MAX_VALUE);
 
     public static CachedTopic of(TopicInfo info) {
@@ -44,6 +45,13 @@ public record CachedTopic(UUID id, TopicInfo info) {
             // A newer node may use another format. It checks the size in any case.
             return Integer.MAX_VALUE;
         }
+    }
+
+    /** Whether its {@code compression.type} names a codec. */
+    public boolean isCompressedByLeader() {
+        String type =
+                info.getEffectiveConfigsOrDefault(COMPRESSION_TYPE, "producer").strip();
+        return !type.equals("producer") && !type.equals("uncompressed");
     }
 
     /** Whether compaction may have left gaps in the offsets. */

@@ -15,13 +15,16 @@ import io.raftlog.protocol.v1.TrimPartitionRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -146,6 +149,7 @@ public final class ClusterRouter implements AutoCloseable {
     public CompletableFuture<ProducerIdentity> initProducer() {
         Backoff backoff = new Backoff(RANDOM);
         return Retry.untilDeadline(
+                BrokerGrpc.getInitProducerMethod(),
                 deadline(),
                 () -> ask(
                         nextNode(),
@@ -169,6 +173,7 @@ public final class ClusterRouter implements AutoCloseable {
         Backoff backoff = new Backoff(RANDOM);
         long deadline = deadline();
         return Retry.untilDeadline(
+                method,
                 deadline,
                 () -> metadata.answering(nextNodes())
                         .thenCompose(node -> ask(node, method, request, until(deadline), answer -> {
@@ -220,6 +225,36 @@ public final class ClusterRouter implements AutoCloseable {
     }
 
     /**
+     * Like the above, for a request whose parts are refused one by one. A refusal is not definite if an earlier attempt may
+     * have had an effect.
+     *
+     * @param refusals returns the refused parts of a response
+     */
+    public <Q, A, K> CompletableFuture<Map<K, Failure>> askCoordinatorForEach(
+            MethodDescriptor<Q, A> method,
+            Q request,
+            Function<A, @Nullable Error> error,
+            Function<A, Map<K, Failure>> refusals) {
+        AtomicBoolean inDoubt = new AtomicBoolean();
+        return atCoordinator(
+                        method,
+                        request,
+                        error,
+                        refusals,
+                        requestTimeout,
+                        CompletableFuture::completedFuture,
+                        failure -> {
+                            inDoubt.compareAndSet(false, !failure.definite());
+                            return !failure.definite() || failure.code().retriable();
+                        })
+                .thenApply(refused -> {
+                    Map<K, Failure> failures = new HashMap<>(refused);
+                    failures.replaceAll((part, failure) -> inDoubt.get() ? failure.unknown() : failure);
+                    return failures;
+                });
+    }
+
+    /**
      * One attempt at the last known coordinator. The caller finds out by other requests that the coordinator has moved.
      */
     public <Q, A> CompletableFuture<A> waitAtCoordinator(MethodDescriptor<Q, A> method, Q request, Duration patience) {
@@ -253,6 +288,7 @@ public final class ClusterRouter implements AutoCloseable {
         // If the coordinator hangs, there must be time left to find its successor.
         Duration attempt = min(readAttempt(), patience.dividedBy(2));
         return Retry.untilDeadline(
+                method,
                 deadline,
                 () -> {
                     NodeAddress node = coordinator.target();
@@ -300,6 +336,7 @@ public final class ClusterRouter implements AutoCloseable {
         long deadline = deadline();
         long[] pause = new long[1];
         return Retry.untilDeadline(
+                method,
                 deadline,
                 () -> {
                     Optional<NodeAddress> target = search.target();

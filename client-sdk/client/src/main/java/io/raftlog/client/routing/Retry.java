@@ -1,18 +1,24 @@
 package io.raftlog.client.routing;
 
+import io.grpc.MethodDescriptor;
+import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Repeats a call until it succeeds, fails for good, or its deadline is over. Fails with the failure of the last
- * attempt, also if the timer is closed before the next one.
+ * Repeats a call until it succeeds, fails permanently, or reaches its deadline. It also ends if the timer is closed.
+ *
+ * <p>The failure describes all attempts. If one of them may have had an effect, the outcome is unknown, even if a later one
+ * was refused.
  *
  * <p>Thread-safe: attempts follow one another.
  */
 final class Retry<A> {
+    private final MethodDescriptor<?, ?> method;
     private final Supplier<CompletableFuture<A>> attempt;
     private final Predicate<Failure> mayRetry;
     private final LongSupplier pauseNanos;
@@ -21,11 +27,13 @@ final class Retry<A> {
     private final CompletableFuture<A> result = new CompletableFuture<>();
 
     private Retry(
+            MethodDescriptor<?, ?> method,
             Supplier<CompletableFuture<A>> attempt,
             Predicate<Failure> mayRetry,
             LongSupplier pauseNanos,
             long deadlineNanos,
             ClientTimer timer) {
+        this.method = method;
         this.attempt = attempt;
         this.mayRetry = mayRetry;
         this.pauseNanos = pauseNanos;
@@ -34,34 +42,47 @@ final class Retry<A> {
     }
 
     /**
+     * @param method the method that each attempt calls
      * @param deadlineNanos in {@link System#nanoTime}; no attempt starts after it
-     * @param pauseNanos the delay, asked before each further attempt
+     * @param pauseNanos the delay before each further attempt
      */
     static <A> CompletableFuture<A> untilDeadline(
+            MethodDescriptor<?, ?> method,
             long deadlineNanos,
             Supplier<CompletableFuture<A>> attempt,
             Predicate<Failure> mayRetry,
             LongSupplier pauseNanos,
             ClientTimer timer) {
-        Retry<A> retry = new Retry<>(attempt, mayRetry, pauseNanos, deadlineNanos, timer);
-        retry.tryOnce();
+        Retry<A> retry = new Retry<>(method, attempt, mayRetry, pauseNanos, deadlineNanos, timer);
+        retry.tryOnce(null);
         return retry.result;
     }
 
-    private void tryOnce() {
-        attempt.get().whenComplete((answer, thrown) -> {
+    /** @param earlier the combined failure of the earlier attempts */
+    private void tryOnce(@Nullable Failure earlier) {
+        attempt.get().whenComplete((response, thrown) -> {
             if (thrown == null) {
-                result.complete(answer);
+                result.complete(response);
                 return;
             }
-            Failure failure = CallFailedException.failureOf(thrown);
-            long pause = mayRetry.test(failure) ? pauseNanos.getAsLong() : Long.MAX_VALUE;
-            Runnable giveUp = () -> result.completeExceptionally(new CallFailedException(failure));
+            Failure last = CallFailedException.failureOf(thrown);
+            Failure combined = earlier == null ? last : combine(earlier, last);
+            long pause = mayRetry.test(last) ? pauseNanos.getAsLong() : Long.MAX_VALUE;
+            Runnable fail = () -> result.completeExceptionally(new CallFailedException(combined));
             if (pause >= deadlineNanos - System.nanoTime()) {
-                giveUp.run();
+                fail.run();
             } else {
-                timer.later(Duration.ofNanos(pause), this::tryOnce, giveUp);
+                timer.later(Duration.ofNanos(pause), () -> tryOnce(combined), fail);
             }
         });
+    }
+
+    private Failure combine(Failure earlier, Failure last) {
+        // The last attempt may have had only a millisecond left. Its timeout would hide why the others failed.
+        boolean timedOut = last.code() == ErrorCode.TIMED_OUT || last.code() == ErrorCode.NOT_SENT;
+        if (timedOut && (last.definite() || !earlier.definite())) {
+            return earlier;
+        }
+        return earlier.definite() || method.isSafe() ? last : last.unknown();
     }
 }

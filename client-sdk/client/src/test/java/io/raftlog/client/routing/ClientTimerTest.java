@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.GroupsGrpc;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -54,6 +55,7 @@ class ClientTimerTest {
     void aRetryThatWaitsWhenTheTimerIsClosedFailsAsItsLastAttemptDid() {
         Failure failure = Failure.of(ErrorCode.NOT_LEADER, "another node leads");
         CompletableFuture<String> answer = Retry.untilDeadline(
+                GroupsGrpc.getCommitOffsetsMethod(),
                 System.nanoTime() + NEVER.toNanos(),
                 () -> CompletableFuture.failedFuture(new CallFailedException(failure)),
                 any -> true,

@@ -1,7 +1,6 @@
 package io.raftlog.broker.group.hosted;
 
 import io.raftlog.broker.group.ConsumerGroupInfo.Member;
-import io.raftlog.broker.group.ConsumerGroupInfo.State;
 import io.raftlog.broker.group.GroupHeartbeats.Activity;
 import io.raftlog.broker.group.GroupHeartbeats.Origin;
 import io.raftlog.broker.group.GroupHeartbeats.Subscription;
@@ -41,7 +40,7 @@ record ClassicGroupInfoReader(GroupCoordinatorShard library, Supplier<Coordinato
     Optional<Seen> describe(String groupId, long committed) {
         return find(groupId, committed)
                 .map(group -> new Seen(
-                        state(group.groupState()),
+                        ConsumerGroupInfoReader.state(group.groupState()),
                         0,
                         group.protocolData(),
                         group.members().stream()
@@ -56,6 +55,12 @@ record ClassicGroupInfoReader(GroupCoordinatorShard library, Supplier<Coordinato
                         .map(described -> described.members().size())
                         .orElse(0))
                 : OptionalInt.empty();
+    }
+
+    boolean hasMembers(String groupId) {
+        return find(groupId, Long.MAX_VALUE)
+                .filter(group -> !group.members().isEmpty())
+                .isPresent();
     }
 
     private Optional<DescribedGroup> find(String groupId, long committed) {
@@ -97,6 +102,7 @@ record ClassicGroupInfoReader(GroupCoordinatorShard library, Supplier<Coordinato
                     .partitions()) {
                 topics.get()
                         .topicMetadata(partition.topic())
+                        .filter(topic -> partition.partition() >= 0 && partition.partition() < topic.partitionCount())
                         .ifPresent(topic ->
                                 partitions.add(new PartitionId(TopicsImage.uuid(topic.id()), partition.partition())));
             }
@@ -104,14 +110,5 @@ record ClassicGroupInfoReader(GroupCoordinatorShard library, Supplier<Coordinato
             return Set.of(); // A client may put in what it likes.
         }
         return partitions;
-    }
-
-    private static State state(String library) {
-        return switch (library) {
-            case "Stable" -> State.STABLE;
-            case "PreparingRebalance" -> State.RECONCILING;
-            case "CompletingRebalance" -> State.ASSIGNING;
-            default -> State.EMPTY;
-        };
     }
 }

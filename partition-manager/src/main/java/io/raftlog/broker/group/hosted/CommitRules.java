@@ -4,6 +4,7 @@ import io.raftlog.broker.group.GroupOffsets.Commit;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -60,7 +61,8 @@ final class CommitRules {
                 ErrorCode.PARTITION_NOT_OWNED,
                 "member " + memberId + " of group \"" + commit.groupId() + "\" does not have " + offset.topic() + "/"
                         + offset.partition().partition() + ", " + owner,
-                "stop reading the partition; see the owners: raftlog group members " + commit.groupId()));
+                "stop reading the partition; see the owners: raftlog group members "
+                        + Names.shellWord(commit.groupId())));
     }
 
     private static Optional<Refusal> goesBack(Commit commit, Offset offset, Offset before) {
@@ -72,6 +74,6 @@ final class CommitRules {
                                 + offset.topic() + "/" + offset.partition().partition() + ", " + offset.offset()
                                 + " lies before it",
                         "to go back intentionally, commit with rewind or use raftlog group reset-offsets "
-                                + commit.groupId()));
+                                + Names.shellWord(commit.groupId())));
     }
 }

@@ -27,7 +27,8 @@ record ConsumerGroupInfoReader(
         GroupIndex index,
         MemberLiveness liveness,
         ShardOffsets offsets,
-        ClassicGroupInfoReader classicGroups) {
+        ClassicGroupInfoReader classicGroups,
+        StreamsGroupInfoReader streamsGroups) {
     /** @param state of a group that is there */
     record Seen(State state, int epoch, String assignor, List<Member> members) {}
 
@@ -47,11 +48,13 @@ record ConsumerGroupInfoReader(
     Seen describe(String groupId, long committed) {
         Optional<DescribedGroup> found = find(groupId, committed);
         if (found.isEmpty()) {
-            Optional<Seen> classic = classicGroups.describe(groupId, committed);
-            if (classic.isEmpty()) {
-                requireOffsets(groupId, committed);
-            }
-            return classic.orElseGet(() -> new Seen(State.EMPTY, 0, "", List.of()));
+            return streamsGroups
+                    .describe(groupId, committed)
+                    .or(() -> classicGroups.describe(groupId, committed))
+                    .orElseGet(() -> {
+                        requireOffsets(groupId, committed);
+                        return new Seen(State.EMPTY, 0, "", List.of());
+                    });
         }
         DescribedGroup group = found.get();
         return new Seen(
@@ -66,15 +69,13 @@ record ConsumerGroupInfoReader(
 
     /** Throws {@link GroupIdNotFoundException} if there is no such group. */
     void require(String groupId, long committed) {
-        if (find(groupId, committed).isEmpty()
-                && classicGroups.describe(groupId, committed).isEmpty()) {
-            requireOffsets(groupId, committed);
-        }
+        describe(groupId, committed);
     }
 
     boolean stable(String groupId) {
         return find(groupId, Long.MAX_VALUE)
                 .map(group -> state(group.groupState()))
+                .or(() -> streamsGroups.describe(groupId, Long.MAX_VALUE).map(Seen::state))
                 .filter(state -> state == State.STABLE || state == State.EMPTY)
                 .isPresent();
     }
@@ -116,11 +117,12 @@ record ConsumerGroupInfoReader(
         return partitions;
     }
 
-    private static State state(String library) {
+    /** @param library the state of a group of any protocol */
+    static State state(String library) {
         return switch (library) {
             case "Stable" -> State.STABLE;
-            case "Assigning" -> State.ASSIGNING;
-            case "Reconciling" -> State.RECONCILING;
+            case "Assigning", "CompletingRebalance", "NotReady" -> State.ASSIGNING;
+            case "Reconciling", "PreparingRebalance" -> State.RECONCILING;
             default -> State.EMPTY;
         };
     }

@@ -6,7 +6,6 @@ import io.raftlog.metadata.GroupLog;
 import io.raftlog.metadata.GroupLogImage;
 import io.raftlog.metadata.MetadataImage;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -14,10 +13,10 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.TransactionResult;
+import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime;
@@ -25,13 +24,12 @@ import org.apache.kafka.coordinator.group.GroupConfigManager;
 import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.metrics.GroupCoordinatorMetrics;
-import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
 
 /**
  * One epoch of the group coordinator: Kafka's coordinator runtime, from becoming the leader to losing leadership. Each
  * epoch has a new runtime, so that no state of an earlier one remains.
  *
- * <p>Thread-safe, except {@link #topics} and {@link #close}, which one thread calls.
+ * <p>Thread-safe, except {@link #close}, which one thread calls.
  */
 final class CoordinatorEpoch implements AutoCloseable {
     /** There is one shard. The library needs a name for it. */
@@ -48,6 +46,7 @@ final class CoordinatorEpoch implements AutoCloseable {
     private final MetricsRegistry registry = new MetricsRegistry();
     private final GroupCoordinatorMetrics groupMetrics = new GroupCoordinatorMetrics(registry, metrics);
     private final HeartbeatWaiters waiters = new HeartbeatWaiters();
+    private final GroupOverrides overrides;
     private TopicsImage topics;
 
     /**
@@ -69,19 +68,20 @@ final class CoordinatorEpoch implements AutoCloseable {
         this.environment = environment;
         this.topics = new TopicsImage(metadata);
         var partition = new GroupLogPartition(log, image, transactions, environment.background(), broken);
-        AbstractConfig library = settings.library();
-        var config = new GroupCoordinatorConfig(library);
-        var groups = new GroupConfigManager(Map.of(), config, new ShareGroupConfig(library));
+        var config = new GroupCoordinatorConfig(settings.library());
+        overrides = new GroupOverrides(settings);
+        overrides.update(metadata.groupConfigs());
         var liveness = new MemberLiveness(environment.time());
         runtime = new CoordinatorRuntime.Builder<GroupShard, CoordinatorRecord>()
                 .withLogPrefix("consumer groups")
+                .withLogContext(new LogContext("consumer groups: "))
                 .withTime(environment.time())
                 .withTimer(environment.timer())
                 .withEventProcessor(environment.processor())
                 .withPartitionWriter(partition)
                 .withLoader(partition)
-                .withCoordinatorShardBuilderSupplier(
-                        () -> new GroupShard.Builder(shard(config, groups), liveness, waiters, settings))
+                .withCoordinatorShardBuilderSupplier(() -> new GroupShard.Builder(
+                        shard(config, overrides.library()), liveness, waiters, settings, overrides))
                 .withWriteTimeout(WRITE_TIMEOUT)
                 .withCoordinatorRuntimeMetrics(new NoRuntimeMetrics())
                 .withCoordinatorMetrics(groupMetrics)
@@ -149,12 +149,13 @@ final class CoordinatorEpoch implements AutoCloseable {
         return number;
     }
 
-    /** Called when topics have changed. */
-    void topics(MetadataImage metadata) {
+    /** Called when topics or settings of groups may have changed. Operations that begin afterwards see the change. */
+    synchronized void update(MetadataImage metadata) {
         var changed = new TopicsImage(metadata);
         if (changed.version() > topics.version()) {
             TopicsImage before = topics;
             topics = changed;
+            overrides.update(metadata.groupConfigs());
             runtime.onMetadataUpdate(changed.since(before), changed);
         }
     }

@@ -61,7 +61,7 @@ final class CoordinatorLifecycle implements MetadataLeadership {
         images.listen(image -> lifecycle.execute(() -> {
             CoordinatorEpoch now = epoch;
             if (now != null) {
-                now.topics(images.latest());
+                now.update(images.latest());
             }
         }));
     }

@@ -2,6 +2,7 @@ package io.raftlog.broker.group.hosted;
 
 import io.raftlog.common.Futures;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
@@ -63,7 +64,8 @@ final class CoordinatorRefusals {
             return refusal(
                     ErrorCode.UNKNOWN_MEMBER,
                     "group \"" + groupId + "\" does not have this member (any more): " + told,
-                    "join again; its partitions may belong to others now: raftlog group members " + groupId);
+                    "join again; its partitions may belong to others now: raftlog group members "
+                            + Names.shellWord(groupId));
         }
         if (cause instanceof FencedMemberEpochException
                 || cause instanceof StaleMemberEpochException
@@ -72,13 +74,14 @@ final class CoordinatorRefusals {
             return refusal(
                     ErrorCode.STALE_MEMBER_EPOCH,
                     "group \"" + groupId + "\" has fenced this member: " + told,
-                    "join again; see why: raftlog group history " + groupId);
+                    "join again; see why: raftlog group history " + Names.shellWord(groupId));
         }
         if (cause instanceof UnreleasedInstanceIdException) {
             return refusal(
                     ErrorCode.INSTANCE_ID_IN_USE,
                     told,
-                    "give each member an instance id of its own; see who has it: raftlog group members " + groupId);
+                    "give each member an instance id of its own; see who has it: raftlog group members "
+                            + Names.shellWord(groupId));
         }
         if (cause instanceof GroupIdNotFoundException) {
             return refusal(
@@ -108,7 +111,7 @@ final class CoordinatorRefusals {
         return new Refusal(
                 ErrorCode.GROUP_NOT_EMPTY,
                 "group \"" + groupId + "\" has running members",
-                "stop them; to see which: raftlog group members " + groupId);
+                "stop them; to see which: raftlog group members " + Names.shellWord(groupId));
     }
 
     private static Optional<Refusal> refusal(ErrorCode code, String message, String hint) {

@@ -11,6 +11,7 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupMetadataKey;
 import org.apache.kafka.coordinator.group.generated.GroupMetadataKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
+import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataKey;
 
 /**
  * Deletes raftlog's notes of a group together with the group, whether the library's timer, a user or the loss of its
@@ -49,6 +50,9 @@ record DeletedGroupNotes(GroupIndex index) {
         for (CoordinatorRecord record : records) {
             boolean stays = record.value() != null;
             if (record.key() instanceof ConsumerGroupMetadataKey group) {
+                described.put(group.groupId(), stays);
+                gone.add(group.groupId());
+            } else if (record.key() instanceof StreamsGroupMetadataKey group) {
                 described.put(group.groupId(), stays);
                 gone.add(group.groupId());
             } else if (record.key() instanceof GroupMetadataKey group) {

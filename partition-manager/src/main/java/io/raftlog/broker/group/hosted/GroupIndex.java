@@ -1,6 +1,7 @@
 package io.raftlog.broker.group.hosted;
 
 import io.raftlog.metadata.v1.NoteKey;
+import io.raftlog.metadata.v1.RebalanceNote;
 import io.raftlog.model.PartitionId;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,6 +17,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupCurrentMemberAssignmentKey;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupCurrentMemberAssignmentValue;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupMemberMetadataKey;
@@ -26,8 +28,14 @@ import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmen
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmentMemberValue;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmentMetadataKey;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmentMetadataValue;
+import org.apache.kafka.coordinator.group.generated.GroupMetadataKey;
+import org.apache.kafka.coordinator.group.generated.GroupMetadataValue;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
+import org.apache.kafka.coordinator.group.generated.StreamsGroupMemberMetadataKey;
+import org.apache.kafka.coordinator.group.generated.StreamsGroupMemberMetadataValue;
+import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataKey;
+import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataValue;
 import org.apache.kafka.coordinator.group.modern.MemberState;
 import org.apache.kafka.timeline.SnapshotRegistry;
 import org.apache.kafka.timeline.TimelineHashMap;
@@ -66,6 +74,7 @@ final class GroupIndex {
     private final GroupMaps<Place, UUID> offsets;
 
     private final TimelineInteger offsetCount;
+    private final TimelineHashMap<String, Long> lastUsedMs;
 
     /**
      * @param gone called for members that were removed
@@ -85,6 +94,7 @@ final class GroupIndex {
         notes = new GroupMaps<>(registry);
         offsets = new GroupMaps<>(registry);
         offsetCount = new TimelineInteger(registry);
+        lastUsedMs = new TimelineHashMap<>(registry, 0);
     }
 
     /** Whether the group exists, even if it only has offsets. */
@@ -92,15 +102,15 @@ final class GroupIndex {
         return hasEpoch(groupId) || offsets.groups().contains(groupId);
     }
 
-    /** Whether there are at least so many groups. */
-    boolean hasGroups(int most) {
-        // Nearly all groups are in both maps, so the exact number is only computed near the limit.
-        return epochs.size() + offsets.groups().size() >= most
-                && epochs.size()
-                                + offsets.groups().stream()
-                                        .filter(group -> !epochs.containsKey(group))
-                                        .count()
-                        >= most;
+    /** When a group last committed, or lost or gained a member, in epoch milliseconds. 0 if it has no offsets. */
+    long lastUsedMs(String groupId) {
+        return lastUsedMs.getOrDefault(groupId, 0L);
+    }
+
+    private void used(String groupId, long atMs) {
+        if (offsetCount(groupId) > 0) {
+            lastUsedMs.put(groupId, Math.max(atMs, lastUsedMs(groupId)));
+        }
     }
 
     /** The number of committed offsets of all groups. */
@@ -192,20 +202,22 @@ final class GroupIndex {
     /**
      * Completes with true once the member's next heartbeat would change its assignment or find that it was removed.
      * Completes with false if the member waits again, or when this node is no longer the coordinator.
+     *
+     * @param assignsAtOnce whether a heartbeat makes the library compute an assignment that is due
      */
-    CompletableFuture<Boolean> news(MemberKey member) {
+    CompletableFuture<Boolean> news(MemberKey member, boolean assignsAtOnce) {
         CompletableFuture<Boolean> told = news.await(member);
-        if (hasNews(member)) {
+        if (hasNews(member, assignsAtOnce)) {
             news.tell(member);
         }
         return told;
     }
 
-    private boolean hasNews(MemberKey member) {
+    private boolean hasNews(MemberKey member, boolean assignsAtOnce) {
         if (!members(member.groupId()).containsKey(member.memberId())) {
             return true;
         }
-        if (targetEpochs.getOrDefault(member.groupId(), 0) < epoch(member.groupId())) {
+        if (assignsAtOnce && targetEpochs.getOrDefault(member.groupId(), 0) < epoch(member.groupId())) {
             return true;
         }
         if (waiting.contains(member)) {
@@ -240,6 +252,11 @@ final class GroupIndex {
         Optional<byte[]> value = GroupNote.valueOf(record);
         if (value.isPresent()) {
             notes.put(key.getGroupId(), key, value.get());
+            if (key.hasRebalanceSlot()) {
+                used(
+                        key.getGroupId(),
+                        GroupNote.parse(RebalanceNote.parser(), value.get()).getAtMs());
+            }
         } else {
             notes.remove(key.getGroupId(), key);
         }
@@ -272,6 +289,29 @@ final class GroupIndex {
             news.tell(whose);
         } else if (key instanceof OffsetCommitKey offset) {
             replay(offset, (OffsetCommitValue) value);
+        } else if (key instanceof GroupMetadataKey group && value instanceof GroupMetadataValue classic) {
+            used(group.group(), classic.currentStateTimestamp());
+        } else if (key instanceof StreamsGroupMetadataKey group) {
+            if (value == null) {
+                epochs.remove(group.groupId());
+            } else {
+                epochs.put(group.groupId(), ((StreamsGroupMetadataValue) value).epoch());
+            }
+        } else if (key instanceof StreamsGroupMemberMetadataKey member) {
+            if (value instanceof StreamsGroupMemberMetadataValue streams) {
+                members.put(member.groupId(), member.memberId(), new Member("", streams.clientId()));
+            } else {
+                members.remove(member.groupId(), member.memberId());
+            }
+        }
+    }
+
+    /** The library changes a classic group in place, and writes its record without replaying it. */
+    void observe(CoordinatorResult<?, CoordinatorRecord> result) {
+        if (!result.replayRecords()) {
+            result.records().stream()
+                    .filter(record -> record.key() instanceof GroupMetadataKey)
+                    .forEach(this::replay);
         }
     }
 
@@ -283,9 +323,13 @@ final class GroupIndex {
             if (!known) {
                 offsetCount.increment();
             }
+            used(offset.group(), value.commitTimestamp());
         } else if (known) {
             offsets.remove(offset.group(), place);
             offsetCount.decrement();
+            if (offsetCount(offset.group()) == 0) {
+                lastUsedMs.remove(offset.group());
+            }
         }
     }
 
@@ -370,8 +414,8 @@ final class GroupIndex {
     Map<String, Member> membersAfter(String groupId, List<CoordinatorRecord> records) {
         Map<String, Member> after = new HashMap<>(members(groupId));
         for (CoordinatorRecord record : records) {
-            if (record.key() instanceof ConsumerGroupMemberMetadataKey member
-                    && member.groupId().equals(groupId)) {
+            MemberKey member = memberOf(record);
+            if (member != null && member.groupId().equals(groupId)) {
                 if (record.value() == null) {
                     after.remove(member.memberId());
                 } else {
@@ -380,5 +424,15 @@ final class GroupIndex {
             }
         }
         return after;
+    }
+
+    /** The member whose metadata the record holds; null for any other record. */
+    static @Nullable MemberKey memberOf(CoordinatorRecord record) {
+        if (record.key() instanceof ConsumerGroupMemberMetadataKey member) {
+            return of(member.groupId(), member.memberId());
+        }
+        return record.key() instanceof StreamsGroupMemberMetadataKey member
+                ? of(member.groupId(), member.memberId())
+                : null;
     }
 }

@@ -1,11 +1,12 @@
 package io.raftlog.broker.group.hosted;
 
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 
 /**
- * Limits of the coordinator. Only additions beyond a limit are refused; existing groups, members and offsets are not
- * affected.
+ * Limits of the coordinator. Only additions beyond a limit are refused, and only if no idle group can make room: see
+ * {@link GroupCapacity}.
  *
  * <p>Immutable.
  *
@@ -26,7 +27,8 @@ public record GroupLimits(int groups, int members, int offsets) {
         return new Refusal(
                 ErrorCode.LIMIT_EXCEEDED,
                 "group \"" + groupId + "\" has " + members + " members, as many as it may",
-                "stop some: raftlog group members " + groupId + "; or raise group.max.members on every node");
+                "stop some: raftlog group members " + Names.shellWord(groupId)
+                        + "; or raise group.max.members on every node");
     }
 
     Refusal noMoreOffsets(String groupId) {

@@ -31,7 +31,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
-import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -56,6 +58,9 @@ final class GroupOperations {
     private final ShardOffsets offsets;
     private final ConsumerGroupInfoReader views;
     private final MemberLiveness liveness;
+    private final SdkSessions sessions;
+    private final GroupOverrides overrides;
+    private final GroupCapacity capacity;
     private final TopicNotes topics;
     private final CommitRules rules;
     private final GroupSettings settings;
@@ -66,6 +71,9 @@ final class GroupOperations {
             GroupIndex index,
             RebalanceHistory history,
             MemberLiveness liveness,
+            SdkSessions sessions,
+            GroupOverrides overrides,
+            GroupCapacity capacity,
             GroupSettings settings,
             Time time,
             Supplier<CoordinatorMetadataImage> image) {
@@ -74,7 +82,15 @@ final class GroupOperations {
         this.history = history;
         this.offsets = new ShardOffsets(library, image);
         this.views = new ConsumerGroupInfoReader(
-                library, index, liveness, offsets, new ClassicGroupInfoReader(library, image));
+                library,
+                index,
+                liveness,
+                offsets,
+                new ClassicGroupInfoReader(library, image),
+                new StreamsGroupInfoReader(library, image));
+        this.sessions = sessions;
+        this.overrides = overrides;
+        this.capacity = capacity;
         this.liveness = liveness;
         this.topics = new TopicNotes(index, image);
         this.rules = new CommitRules(index, image);
@@ -92,21 +108,12 @@ final class GroupOperations {
             boolean begins,
             Trigger trigger,
             Function<GroupCoordinatorShard, CoordinatorResult<T, CoordinatorRecord>> request) {
-        if (begins && !index.exists(groupId)) {
-            requireRoomForClassicGroup(groupId);
+        if (begins) {
+            capacity.requireRoomForGroup(groupId);
         }
         var result = request.apply(library);
         requireRoomForOffsets(groupId, result.records());
         return topics.note(groupId, history.note(result, trigger));
-    }
-
-    /** Of groups that follow the classic protocol the index knows only those with offsets. */
-    private void requireRoomForClassicGroup(String groupId) {
-        List<ListedGroup> all = library.listGroups(List.of(), List.of(), Long.MAX_VALUE);
-        if (all.size() >= settings.limits().groups()
-                && all.stream().noneMatch(group -> group.groupId().equals(groupId))) {
-            throw new GroupRefusedException(settings.limits().noMoreGroups(groupId));
-        }
     }
 
     private void requireRoomForOffsets(String groupId, Collection<CoordinatorRecord> records) {
@@ -115,7 +122,11 @@ final class GroupOperations {
                         && record.key() instanceof OffsetCommitKey offset
                         && !index.hasOffset(groupId, offset.topic(), offset.partition()))
                 .count();
-        requireRoomForOffsets(groupId, first);
+        capacity.requireRoomForOffsets(groupId, first);
+    }
+
+    GroupOverrides overrides() {
+        return overrides;
     }
 
     ConsumerGroupInfoReader views() {
@@ -126,20 +137,25 @@ final class GroupOperations {
         MemberKey member =
                 new MemberKey(heartbeat.groupId(), heartbeat.memberId().toString());
         if (heartbeat.joins()) {
-            requireRoomForGroup(heartbeat.groupId());
+            capacity.requireRoomForGroup(heartbeat.groupId());
         }
         boolean givenUp = isGivenUp(heartbeat, member);
-        var result = library.consumerGroupHeartbeat(
-                new RequestOrigin(heartbeat.origin(), ApiKeys.CONSUMER_GROUP_HEARTBEAT),
-                KafkaMessages.of(givenUp ? heartbeat.leaving() : heartbeat));
+        var result = sessions.heartbeat(
+                member,
+                () -> library.consumerGroupHeartbeat(
+                        new RequestOrigin(heartbeat.origin(), ApiKeys.CONSUMER_GROUP_HEARTBEAT),
+                        KafkaMessages.of(givenUp ? heartbeat.leaving() : heartbeat)));
         if (heartbeat.leaves() || givenUp) {
             liveness.remove(member);
         } else {
             liveness.onHeartbeat(heartbeat);
             tellAgain(heartbeat, member, result.response());
-            if (index.waitsAfter(member, result.records())) {
-                result.response().setHeartbeatIntervalMs(settings.waitingIntervalMs());
-            }
+            int intervalMs = overrides.sdkHeartbeatIntervalMs(heartbeat.groupId());
+            result.response()
+                    .setHeartbeatIntervalMs(
+                            index.waitsAfter(member, result.records())
+                                    ? Math.min(intervalMs, settings.waitingIntervalMs())
+                                    : intervalMs);
         }
         Trigger trigger =
                 givenUp ? new Trigger(Cause.MEMBER_WITHOUT_PROGRESS, member.memberId()) : triggerOf(heartbeat, member);
@@ -191,7 +207,7 @@ final class GroupOperations {
     }
 
     CompletableFuture<Boolean> news(MemberKey member) {
-        return index.news(member);
+        return index.news(member, !overrides.delaysAssignments(member.groupId()));
     }
 
     /** Records that a rebalance has settled, if it has. */
@@ -204,7 +220,7 @@ final class GroupOperations {
     CoordinatorResult<Committed, CoordinatorRecord> commit(Commit commit) {
         if (commit.member().isEmpty()) {
             requireNoMembers(commit.groupId());
-            requireRoomForGroup(commit.groupId());
+            capacity.requireRoomForGroup(commit.groupId());
         }
         Map<PartitionId, Refusal> refused = new HashMap<>();
         List<Offset> accepted = judge(commit, refused);
@@ -235,9 +251,7 @@ final class GroupOperations {
     /** @param topicIds by name. The library stores none, and takes such an offset for that of any topic of the name */
     CoordinatorResult<TxnOffsetCommitResponseData, CoordinatorRecord> commitInTransaction(
             AuthorizableRequestContext origin, TxnOffsetCommitRequestData request, Map<String, UUID> topicIds) {
-        if (!index.exists(request.groupId())) {
-            requireRoomForClassicGroup(request.groupId());
-        }
+        capacity.requireRoomForGroup(request.groupId());
         var result = library.commitTransactionalOffset(origin, request);
         requireRoomForOffsets(request.groupId(), result.records());
         result.records().forEach(offset -> KafkaMessages.setTopicId(offset, topicIds));
@@ -246,7 +260,11 @@ final class GroupOperations {
 
     /** Returns the offsets that may be committed, and adds a refusal for each other one. */
     private List<Offset> judge(Commit commit, Map<PartitionId, Refusal> refused) {
-        int room = settings.limits().offsets() - index.offsetCount();
+        long room = capacity.roomForOffsets(
+                commit.groupId(),
+                commit.offsets().stream()
+                        .filter(offset -> isFirst(commit.groupId(), offset))
+                        .count());
         List<Offset> accepted = new ArrayList<>();
         Map<PartitionId, Offset> kept = commit.rewind() ? Map.of() : offsets.of(commit.groupId(), commit.offsets());
         for (Offset offset : commit.offsets()) {
@@ -283,6 +301,30 @@ final class GroupOperations {
 
     AllOffsets offsets(String groupId, Optional<MemberEpoch> member, long committed) {
         return new AllOffsets(offsets.all(groupId, member, committed), topics.sizes(groupId));
+    }
+
+    /**
+     * As the library answers a Kafka client. Asked for all topics, the library names them without their ids, and includes
+     * deleted ones until their offsets are cleared.
+     */
+    OffsetFetchResponseGroup fetchOffsets(OffsetFetchRequestGroup request, long committed) {
+        OffsetFetchResponseGroup response = library.fetchOffsets(request, committed);
+        if (request.topics() == null) {
+            for (OffsetFetchResponseTopics topic : response.topics()) {
+                Optional<UUID> id = offsets.topicId(topic.name());
+                id.ifPresent(present -> topic.setTopicId(TopicsImage.uuid(present)));
+                topic.partitions()
+                        .removeIf(partition -> id.isEmpty()
+                                || !id.equals(index.topicIdOf(new OffsetCommitKey()
+                                        .setGroup(request.groupId())
+                                        .setTopic(topic.name())
+                                        .setPartition(partition.partitionIndex()))));
+            }
+            response.setTopics(response.topics().stream()
+                    .filter(topic -> !topic.partitions().isEmpty())
+                    .toList());
+        }
+        return response;
     }
 
     AllOffsets stableOffsets(String groupId, Optional<MemberEpoch> member, Collection<PartitionId> partitions) {
@@ -366,14 +408,8 @@ final class GroupOperations {
     }
 
     private void requireNoMembers(String groupId) {
-        if (!index.members(groupId).isEmpty()) {
+        if (!index.members(groupId).isEmpty() || views.classicGroups().hasMembers(groupId)) {
             throw new GroupRefusedException(CoordinatorRefusals.notEmpty(groupId));
-        }
-    }
-
-    private void requireRoomForGroup(String groupId) {
-        if (!index.exists(groupId) && index.hasGroups(settings.limits().groups())) {
-            throw new GroupRefusedException(settings.limits().noMoreGroups(groupId));
         }
     }
 
@@ -382,13 +418,7 @@ final class GroupOperations {
         long first = set.stream()
                 .filter(offset -> offset.offset() >= 0 && isFirst(groupId, offset))
                 .count();
-        requireRoomForOffsets(groupId, first);
-    }
-
-    private void requireRoomForOffsets(String groupId, long first) {
-        if (first > 0 && index.offsetCount() + first > settings.limits().offsets()) {
-            throw new GroupRefusedException(settings.limits().noMoreOffsets(groupId));
-        }
+        capacity.requireRoomForOffsets(groupId, first);
     }
 
     private boolean isFirst(String groupId, Offset offset) {

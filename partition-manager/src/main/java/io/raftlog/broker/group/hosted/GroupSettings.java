@@ -1,11 +1,18 @@
 package io.raftlog.broker.group.hosted;
 
+import io.raftlog.broker.group.GroupConfigsHandler;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.coordinator.group.GroupConfig;
 import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
 
@@ -14,10 +21,20 @@ import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
  *
  * <p>Immutable.
  *
- * @param sessionTimeout a member without a heartbeat for this long is removed
+ * @param heartbeatInterval of the SDK's members
+ * @param sessionTimeout a member of the SDK without a heartbeat for this long is removed
+ * @param offsetsRetention how long an unused group is safe from eviction
+ * @param kafkaConfigs for Kafka's members, by the names that a Kafka broker has for them
  */
-public record GroupSettings(Duration heartbeatInterval, Duration sessionTimeout, GroupLimits limits) {
+public record GroupSettings(
+        Duration heartbeatInterval,
+        Duration sessionTimeout,
+        GroupLimits limits,
+        Duration offsetsRetention,
+        Map<String, Integer> kafkaConfigs)
+        implements GroupConfigsHandler.Rules {
     public GroupSettings {
+        kafkaConfigs = Map.copyOf(kafkaConfigs);
         if (sessionTimeout.compareTo(heartbeatInterval) <= 0) {
             throw new IllegalArgumentException(
                     "a session of " + sessionTimeout + " ends before the next heartbeat, after " + heartbeatInterval);
@@ -25,9 +42,47 @@ public record GroupSettings(Duration heartbeatInterval, Duration sessionTimeout,
     }
 
     /** With ten heartbeats in a session, and {@link GroupLimits} of these. */
-    public static GroupSettings of(Duration sessionTimeout, int groups, int members, int offsets) {
+    public static GroupSettings of(
+            Duration sessionTimeout,
+            int groups,
+            int members,
+            int offsets,
+            Duration offsetsRetention,
+            Map<String, Integer> kafkaConfigs) {
         return new GroupSettings(
-                sessionTimeout.dividedBy(10), sessionTimeout, new GroupLimits(groups, members, offsets));
+                sessionTimeout.dividedBy(10),
+                sessionTimeout,
+                new GroupLimits(groups, members, offsets),
+                offsetsRetention,
+                kafkaConfigs);
+    }
+
+    /** Which two of {@link #kafkaConfigs} contradict each other; empty if none do. */
+    public Optional<String> conflict() {
+        try {
+            var config = new GroupCoordinatorConfig(library());
+            return config.classicGroupMinSessionTimeoutMs() <= config.classicGroupMaxSessionTimeoutMs()
+                    ? Optional.empty()
+                    : Optional.of("group.min.session.timeout.ms must not be above group.max.session.timeout.ms");
+        } catch (IllegalArgumentException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+    }
+
+    @Override
+    public Optional<Refusal> check(Map<String, String> groupConfigs) {
+        AbstractConfig node = library();
+        try {
+            GroupConfig.validate(groupConfigs, new GroupCoordinatorConfig(node), new ShareGroupConfig(node));
+            return Optional.empty();
+        } catch (ConfigException | InvalidConfigurationException e) {
+            return Optional.of(Refusal.of(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage())));
+        }
+    }
+
+    @Override
+    public int maxGroups() {
+        return limits.groups();
     }
 
     int heartbeatIntervalMs() {
@@ -46,20 +101,14 @@ public record GroupSettings(Duration heartbeatInterval, Duration sessionTimeout,
         return Math.toIntExact(sessionTimeout.toMillis());
     }
 
-    AbstractConfig library() {
-        Map<String, Object> set = new HashMap<>();
-        set.put(GroupCoordinatorConfig.CONSUMER_GROUP_HEARTBEAT_INTERVAL_MS_CONFIG, heartbeatIntervalMs());
-        set.put(GroupCoordinatorConfig.CONSUMER_GROUP_MIN_HEARTBEAT_INTERVAL_MS_CONFIG, heartbeatIntervalMs());
-        set.put(GroupCoordinatorConfig.CONSUMER_GROUP_MAX_HEARTBEAT_INTERVAL_MS_CONFIG, heartbeatIntervalMs());
-        set.put(GroupCoordinatorConfig.CONSUMER_GROUP_SESSION_TIMEOUT_MS_CONFIG, sessionTimeoutMs());
-        set.put(GroupCoordinatorConfig.CONSUMER_GROUP_MIN_SESSION_TIMEOUT_MS_CONFIG, sessionTimeoutMs());
-        set.put(GroupCoordinatorConfig.CONSUMER_GROUP_MAX_SESSION_TIMEOUT_MS_CONFIG, sessionTimeoutMs());
+    /** The configuration of Kafka's coordinator. */
+    public AbstractConfig library() {
+        Map<String, Object> set = new HashMap<>(kafkaConfigs);
+        set.put(GroupCoordinatorConfig.GROUP_MAX_SIZE_CONFIG, limits.members());
         set.put(GroupCoordinatorConfig.CONSUMER_GROUP_MAX_SIZE_CONFIG, limits.members());
+        set.put(GroupCoordinatorConfig.STREAMS_GROUP_MAX_SIZE_CONFIG, limits.members());
         // A member gets its assignment at once, not up to a second later.
         set.put(GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNMENT_INTERVAL_MS_CONFIG, 0);
-        set.put(GroupCoordinatorConfig.CONSUMER_GROUP_MIN_ASSIGNMENT_INTERVAL_MS_CONFIG, 0);
-        // The first member of a classic group waits for others, in Kafka for 3 s: long for a single reader.
-        set.put(GroupCoordinatorConfig.GROUP_INITIAL_REBALANCE_DELAY_MS_CONFIG, 500);
         // Offsets do not expire: a group that was stopped for a week must not start from the beginning.
         set.put(GroupCoordinatorConfig.OFFSETS_RETENTION_MINUTES_CONFIG, Integer.MAX_VALUE);
         return new AbstractConfig(

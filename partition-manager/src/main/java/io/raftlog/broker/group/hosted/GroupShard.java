@@ -46,6 +46,8 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     private final CoordinatorTimer<CoordinatorRecord> timer;
     private final OrphanedGroupRecords leftovers;
     private final GroupOperations operations;
+    private final SdkSessions sessions;
+    private final GroupCapacity capacity;
     /** What the index has not heard of yet, because it belongs to an open transaction; by producer id. */
     private final TimelineHashMap<Long, List<CoordinatorRecord>> pending;
 
@@ -58,6 +60,8 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
             DeletedGroupNotes gone,
             CoordinatorTimer<CoordinatorRecord> timer,
             MemberLiveness liveness,
+            SdkSessions sessions,
+            GroupOverrides overrides,
             GroupSettings settings,
             SnapshotRegistry registry,
             Time time) {
@@ -67,7 +71,10 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
         this.gone = gone;
         this.timer = timer;
         this.leftovers = new OrphanedGroupRecords(index, () -> topics);
-        this.operations = new GroupOperations(library, index, history, liveness, settings, time, () -> topics);
+        this.sessions = sessions;
+        this.capacity = new GroupCapacity(library, index, settings, timer, time, this::groupsInTransactions);
+        this.operations = new GroupOperations(
+                library, index, history, liveness, sessions, overrides, capacity, settings, time, () -> topics);
     }
 
     GroupOperations operations() {
@@ -104,7 +111,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
                 TimeUnit.MILLISECONDS,
                 true,
                 BEFORE_CLEARING_AGAIN_MS,
-                () -> gone.clear(leftovers.clear(pendingKeys())));
+                () -> leftovers.clear(pendingKeys()));
     }
 
     @Override
@@ -120,6 +127,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
             library.replay(offset, producerId, producerEpoch, record);
             if (producerId == RecordBatch.NO_PRODUCER_ID) {
                 index.replay(record);
+                sessions.replay(record);
                 if (record.value() == null) {
                     forgetPending(record);
                 }
@@ -161,6 +169,13 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
                 clearLeftovers();
             }
         }
+        capacity.onTransactionEnded();
+    }
+
+    private Set<String> groupsInTransactions() {
+        return pendingKeys().stream()
+                .map(key -> ((OffsetCommitKey) key).group())
+                .collect(Collectors.toSet());
     }
 
     private Set<ApiMessage> pendingKeys() {
@@ -176,6 +191,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
         private final MemberLiveness attendance;
         private final HeartbeatWaiters news;
         private final GroupSettings settings;
+        private final GroupOverrides overrides;
         private @Nullable SnapshotRegistry registry;
         private @Nullable Time time;
         private @Nullable CoordinatorTimer<CoordinatorRecord> timer;
@@ -185,7 +201,9 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
                 GroupCoordinatorShard.Builder library,
                 MemberLiveness liveness,
                 HeartbeatWaiters news,
-                GroupSettings settings) {
+                GroupSettings settings,
+                GroupOverrides overrides) {
+            this.overrides = overrides;
             this.library = library;
             this.attendance = liveness;
             this.news = news;
@@ -242,16 +260,18 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
             GroupIndex index = new GroupIndex(Objects.requireNonNull(registry), attendance::remove, news);
             RebalanceHistory history = new RebalanceHistory(index, clock);
             DeletedGroupNotes gone = new DeletedGroupNotes(index);
-            CoordinatorTimer<CoordinatorRecord> alarms = Objects.requireNonNull(timer);
-            library.withTimer(new NotingTimer(alarms, history, gone))
-                    .withExecutor(new NotingExecutor(Objects.requireNonNull(executor), history, gone));
+            var sessions = new SdkSessions(registry, overrides);
+            var noting = new NotingTimer(Objects.requireNonNull(timer), history, gone, sessions);
+            library.withTimer(noting).withExecutor(new NotingExecutor(Objects.requireNonNull(executor), history, gone));
             return new GroupShard(
                     (GroupCoordinatorShard) library.build(),
                     index,
                     history,
                     gone,
-                    alarms,
+                    noting,
                     attendance,
+                    sessions,
+                    overrides,
                     settings,
                     registry,
                     clock);

@@ -45,6 +45,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.GroupMaxSizeReachedException;
+import org.apache.kafka.common.errors.NotCoordinatorException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
@@ -63,6 +64,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     private static final int MOST_PENDING = 20_000;
 
     private final GroupSettings settings;
+    private final LatestMetadata images;
     private final CoordinatorLifecycle coordinator;
     private final Executor answers;
     private final Runnable closing;
@@ -77,6 +79,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
             Executor answers,
             Runnable closing) {
         this.settings = settings;
+        this.images = images;
         this.coordinator = new CoordinatorLifecycle(settings, images, environments, lifecycle, timer);
         this.answers = answers;
         this.closing = closing;
@@ -105,6 +108,10 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         coordinator.ended();
     }
 
+    GroupSettings settings() {
+        return settings;
+    }
+
     /** What an operator should know about the coordinator. */
     public List<StatusNotice> notices() {
         return coordinator.notices();
@@ -113,11 +120,13 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     @Override
     public CompletableFuture<Answer<HeartbeatReply>> heartbeat(Heartbeat heartbeat) {
         AtomicBoolean changed = new AtomicBoolean();
+        AtomicInteger sessionTimeoutMs = new AtomicInteger();
         return write(
                 heartbeat.groupId(),
                 "heartbeat",
                 operations -> {
                     var result = operations.heartbeat(heartbeat);
+                    sessionTimeoutMs.set(operations.overrides().sdkSessionTimeoutMs(heartbeat.groupId()));
                     changed.set(!result.records().isEmpty() || operations.unsettled(heartbeat.groupId()));
                     return result;
                 },
@@ -125,12 +134,12 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
                     if (changed.get()) {
                         settle(heartbeat.groupId());
                     }
-                    return KafkaMessages.reply(answer, settings.sessionTimeoutMs());
+                    return KafkaMessages.reply(answer, sessionTimeoutMs.get());
                 });
     }
 
     /** This note is only for displays. If it fails, the next heartbeat writes it. */
-    private void settle(String groupId) {
+    void settle(String groupId) {
         CoordinatorEpoch now = coordinator.epoch();
         if (now != null) {
             now.write("settle", operations -> operations.settle(groupId)).exceptionally(failure -> {
@@ -216,8 +225,8 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
                     seen.epoch(),
                     seen.assignor(),
                     seen.members(),
-                    settings.heartbeatIntervalMs(),
-                    settings.sessionTimeoutMs());
+                    operations.overrides().sdkHeartbeatIntervalMs(groupId),
+                    operations.overrides().sdkSessionTimeoutMs(groupId));
         });
     }
 
@@ -282,8 +291,10 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         }
         CompletableFuture<T> done;
         try {
+            // A client that has changed a topic or a setting finds the change in effect.
+            now.update(images.latest());
             done = work.apply(now);
-        } catch (RejectedExecutionException closed) {
+        } catch (RejectedExecutionException | NotCoordinatorException closed) {
             done = CompletableFuture.failedFuture(Errors.NOT_COORDINATOR.exception());
         }
         return done.whenComplete((result, failure) -> pending.decrementAndGet());

@@ -15,13 +15,19 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
-import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
@@ -29,57 +35,89 @@ import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.message.LeaveGroupResponseData;
+import org.apache.kafka.common.message.LeaveGroupResponseData.MemberResponse;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
-import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponsePartition;
-import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestTopic;
 import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
-import org.apache.kafka.common.message.TxnOffsetCommitResponseData.TxnOffsetCommitResponsePartition;
-import org.apache.kafka.common.message.TxnOffsetCommitResponseData.TxnOffsetCommitResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.ConsumerGroupDescribeRequest;
+import org.apache.kafka.common.requests.DeleteGroupsRequest;
+import org.apache.kafka.common.requests.DescribeGroupsRequest;
 import org.apache.kafka.common.requests.OffsetCommitRequest;
+import org.apache.kafka.common.requests.OffsetCommitResponse;
+import org.apache.kafka.common.requests.OffsetDeleteResponse;
+import org.apache.kafka.common.requests.OffsetFetchRequest;
 import org.apache.kafka.common.requests.OffsetFetchResponse;
 import org.apache.kafka.common.requests.RequestContext;
+import org.apache.kafka.common.requests.StreamsGroupDescribeRequest;
 import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
+import org.apache.kafka.common.requests.TxnOffsetCommitResponse;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorOperationExceptionHelper;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
+import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
+import org.apache.kafka.coordinator.group.api.assignor.PartitionAssignor;
+import org.apache.kafka.coordinator.group.streams.StreamsGroupHeartbeatResult;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Consumer groups for Kafka clients, with Kafka's own messages. Kafka clients and raftlog clients can be members of the
- * same group. Kafka's rules apply to Kafka clients: a commit may go back, or beyond the end. Refusals are in the
- * response; no future fails.
+ * Groups for Kafka clients, with Kafka's own messages. It takes the place of the library's {@code
+ * GroupCoordinatorService}, and makes that service's checks before a request reaches the shard (decision 015).
+ *
+ * <p>Kafka clients and raftlog clients can be members of the same group. Kafka's rules apply to Kafka clients: a commit may
+ * go back, or beyond the end. Refusals are in the response; no future fails.
  *
  * <p>Thread-safe.
  */
 public final class KafkaGroups {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaGroups.class);
-    private static final int LATEST_WITHOUT_TOPIC_IDS = 9;
+    /** The first version of TxnOffsetCommit that knows TRANSACTION_ABORTABLE (KIP-890). */
+    private static final short KNOWS_ABORTABLE = 4;
 
     private final HostedGroups groups;
     private final LatestMetadata images;
+    private final GroupCoordinatorConfig config;
+    private final List<String> assignors;
 
     public KafkaGroups(HostedGroups groups, LatestMetadata images) {
         this.groups = groups;
         this.images = images;
+        this.config = new GroupCoordinatorConfig(groups.settings().library());
+        this.assignors = config.consumerGroupAssignors().stream()
+                .map(PartitionAssignor::name)
+                .toList();
     }
 
     public CompletableFuture<JoinGroupResponseData> join(RequestContext context, JoinGroupRequestData request) {
+        Errors invalid = validate(request);
+        if (invalid != Errors.NONE) {
+            return CompletableFuture.completedFuture(
+                    new JoinGroupResponseData().setMemberId(request.memberId()).setErrorCode(invalid.code()));
+        }
         CompletableFuture<JoinGroupResponseData> joined = new CompletableFuture<>();
         write(
                         "join",
@@ -89,11 +127,20 @@ public final class KafkaGroups {
                         library -> library.classicGroupJoin(context, request, joined))
                 .exceptionally(failure -> {
                     joined.complete(new JoinGroupResponseData()
-                            .setMemberId(request.memberId())
                             .setErrorCode(error(failure).code()));
                     return null;
                 });
         return joined;
+    }
+
+    private Errors validate(JoinGroupRequestData request) {
+        if (request.groupId().isEmpty()) {
+            return Errors.INVALID_GROUP_ID;
+        }
+        return request.sessionTimeoutMs() < config.classicGroupMinSessionTimeoutMs()
+                        || request.sessionTimeoutMs() > config.classicGroupMaxSessionTimeoutMs()
+                ? Errors.INVALID_SESSION_TIMEOUT
+                : Errors.NONE;
     }
 
     public CompletableFuture<SyncGroupResponseData> sync(RequestContext context, SyncGroupRequestData request) {
@@ -128,50 +175,121 @@ public final class KafkaGroups {
                         request.groupId(),
                         new Trigger(Cause.MEMBER_LEFT, ""),
                         library -> library.classicGroupLeave(context, request))
-                .exceptionally(failure ->
-                        new LeaveGroupResponseData().setErrorCode(error(failure).code()));
+                .exceptionally(failure -> {
+                    Errors error = error(failure);
+                    if (error != Errors.UNKNOWN_MEMBER_ID) {
+                        return new LeaveGroupResponseData().setErrorCode(error.code());
+                    }
+                    // The group is unknown. Clients look for this error at each member.
+                    return new LeaveGroupResponseData()
+                            .setMembers(request.members().stream()
+                                    .map(member -> new MemberResponse()
+                                            .setMemberId(member.memberId())
+                                            .setGroupInstanceId(member.groupInstanceId())
+                                            .setErrorCode(error.code()))
+                                    .toList());
+                });
     }
 
     public CompletableFuture<ConsumerGroupHeartbeatResponseData> consumerHeartbeat(
             RequestContext context, ConsumerGroupHeartbeatRequestData request) {
-        Cause cause = request.memberEpoch() < 0
-                ? Cause.MEMBER_LEFT
-                : request.memberEpoch() == 0 ? Cause.MEMBER_JOINED : Cause.SUBSCRIPTION_CHANGED;
-        return write(
-                        "consumer-heartbeat",
+        return memberHeartbeat(
                         request.groupId(),
-                        request.memberEpoch() == 0,
-                        new Trigger(cause, request.memberId()),
+                        request.memberId(),
+                        request.memberEpoch(),
+                        () -> HeartbeatValidator.validate(request, context.apiVersion(), assignors),
                         library -> library.consumerGroupHeartbeat(context, request))
-                .exceptionally(failure -> new ConsumerGroupHeartbeatResponseData()
-                        .setErrorCode(error(failure).code())
-                        .setErrorMessage(Futures.cause(failure).getMessage()));
+                .exceptionally(failure -> {
+                    ApiError error = apiError(failure);
+                    return new ConsumerGroupHeartbeatResponseData()
+                            .setErrorCode(error.error().code())
+                            .setErrorMessage(error.message());
+                });
     }
 
-    public CompletableFuture<OffsetCommitResponseData> commit(RequestContext context, OffsetCommitRequestData request) {
-        List<OffsetCommitResponseTopic> unknown = new ArrayList<>();
-        return write(
-                        "commit",
+    /** The result names the internal topics that the group's topology lacks. The caller creates them. */
+    public CompletableFuture<StreamsGroupHeartbeatResult> streamsHeartbeat(
+            RequestContext context, StreamsGroupHeartbeatRequestData request) {
+        return memberHeartbeat(
                         request.groupId(),
-                        true,
-                        Trigger.TOPICS,
-                        library -> library.commitOffset(context, withoutUnknown(request, unknown)))
-                .thenApply(response -> {
-                    response.topics().addAll(unknown);
-                    return response;
+                        request.memberId(),
+                        request.memberEpoch(),
+                        () -> HeartbeatValidator.validate(request),
+                        library -> library.streamsGroupHeartbeat(context, request))
+                .exceptionally(failure -> {
+                    ApiError error = apiError(failure);
+                    var response = new StreamsGroupHeartbeatResponseData()
+                            .setErrorCode(error.error().code())
+                            .setErrorMessage(error.message());
+                    return new StreamsGroupHeartbeatResult(response, Map.of());
+                });
+    }
+
+    private <T> CompletableFuture<T> memberHeartbeat(
+            String groupId, String memberId, int memberEpoch, Runnable validation, ShardWrite<T> heartbeat) {
+        try {
+            validation.run();
+        } catch (ApiException invalid) {
+            return CompletableFuture.failedFuture(invalid);
+        }
+        boolean joins = memberEpoch == 0;
+        Cause cause = joins ? Cause.MEMBER_JOINED : memberEpoch < 0 ? Cause.MEMBER_LEFT : Cause.SUBSCRIPTION_CHANGED;
+        var changed = new AtomicBoolean();
+        return groups.ask("member-heartbeat", operations -> {
+                    var result = operations.inKafkasWords(groupId, joins, new Trigger(cause, memberId), heartbeat);
+                    changed.set(!result.records().isEmpty());
+                    return result;
                 })
-                .exceptionally(failure -> OffsetCommitRequest.getErrorResponse(request, error(failure)))
                 .thenApply(response -> {
-                    boolean byId = context.apiVersion() > LATEST_WITHOUT_TOPIC_IDS;
-                    response.topics().forEach(topic -> {
-                        if (byId) {
-                            topic.setName("");
-                        } else {
-                            topic.setTopicId(Uuid.ZERO_UUID);
-                        }
-                    });
+                    if (changed.get()) {
+                        groups.settle(groupId);
+                    }
                     return response;
                 });
+    }
+
+    /** The empty group id is valid here, as in Kafka, where old clients commit without a group. */
+    public CompletableFuture<OffsetCommitResponseData> commit(RequestContext context, OffsetCommitRequestData request) {
+        boolean byId = OffsetCommitResponse.useTopicIds(context.apiVersion());
+        OffsetCommitResponse.Builder response = OffsetCommitResponse.newBuilder(byId);
+        List<OffsetCommitRequestTopic> topics = new ArrayList<>();
+        for (OffsetCommitRequestTopic asked : request.topics()) {
+            Optional<RegisteredTopic> topic = topic(asked.name(), asked.topicId());
+            Errors error = byId && topic.isEmpty() ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION;
+            var partitions = existing(
+                    topic,
+                    asked.partitions(),
+                    OffsetCommitRequestPartition::partitionIndex,
+                    unknown ->
+                            response.addPartitions(asked.topicId(), asked.name(), unknown, Function.identity(), error));
+            // Without the id, an offset of a deleted topic would count for the next one of its name.
+            topic.filter(found -> !partitions.isEmpty())
+                    .ifPresent(found -> topics.add(new OffsetCommitRequestTopic()
+                            .setName(found.name())
+                            .setTopicId(TopicsImage.uuid(found.id()))
+                            .setPartitions(partitions)));
+        }
+        if (topics.isEmpty()) {
+            return CompletableFuture.completedFuture(response.build().data());
+        }
+        // With a retention of its own (versions 2 to 4), the library would store an offset without the topic's id.
+        OffsetCommitRequestData known =
+                request.duplicate().setTopics(topics).setRetentionTimeMs(OffsetCommitRequest.DEFAULT_RETENTION_TIME);
+        return groups.ask(
+                        "commit",
+                        operations -> operations.inKafkasWords(known.groupId(), true, Trigger.TOPICS, library -> {
+                            topics.forEach(this::requireNotDeleted);
+                            return library.commitOffset(context, known);
+                        }))
+                .exceptionally(failure -> OffsetCommitRequest.getErrorResponse(known, error(failure)))
+                .thenApply(committed -> response.merge(committed).build().data());
+    }
+
+    /** The offsets of a topic that was deleted while the commit waited may be cleared already. The client retries. */
+    private void requireNotDeleted(OffsetCommitRequestTopic topic) {
+        if (topic("", topic.topicId()).isEmpty()) {
+            throw Errors.COORDINATOR_NOT_AVAILABLE.exception();
+        }
     }
 
     /** See {@link HostedGroups#epoch}. */
@@ -179,113 +297,141 @@ public final class KafkaGroups {
         return groups.epoch();
     }
 
-    /** Commits offsets in a producer's transaction: they count once it is committed. */
+    /**
+     * Commits offsets in a producer's transaction: they count once it is committed.
+     *
+     * @param verification whether the transaction includes them; not called if the request has no valid offset
+     */
     public CompletableFuture<TxnOffsetCommitResponseData> commitInTransaction(
-            RequestContext context, TxnOffsetCommitRequestData request) {
+            RequestContext context,
+            TxnOffsetCommitRequestData request,
+            Supplier<CompletableFuture<Errors>> verification) {
+        var response = new TxnOffsetCommitResponse.Builder();
         TxnOffsetCommitRequestData known = request.duplicate().setTopics(new ArrayList<>());
-        List<TxnOffsetCommitResponseTopic> unknown = new ArrayList<>();
         Map<String, UUID> topicIds = new HashMap<>();
-        for (TxnOffsetCommitRequestTopic topic : request.topics()) {
-            Optional<RegisteredTopic> registered = named(topic.name(), Uuid.ZERO_UUID);
-            registered.ifPresent(found -> topicIds.put(found.name(), found.id()));
-            int partitions = registered.map(found -> found.partitions().size()).orElse(0);
-            if (topic.partitions().stream()
-                    .allMatch(one -> one.partitionIndex() >= 0 && one.partitionIndex() < partitions)) {
-                known.topics().add(topic);
-            } else {
-                unknown.add(new TxnOffsetCommitResponseTopic()
-                        .setName(topic.name())
-                        .setPartitions(topic.partitions().stream()
-                                .map(partition -> new TxnOffsetCommitResponsePartition()
-                                        .setPartitionIndex(partition.partitionIndex())
-                                        .setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code()))
-                                .toList()));
+        for (TxnOffsetCommitRequestTopic asked : request.topics()) {
+            Optional<RegisteredTopic> topic = images.latest().topic(asked.name());
+            topic.ifPresent(found -> topicIds.put(found.name(), found.id()));
+            var partitions = existing(
+                    topic,
+                    asked.partitions(),
+                    TxnOffsetCommitRequestPartition::partitionIndex,
+                    unknown -> response.addPartitions(
+                            asked.name(), unknown, Function.identity(), Errors.UNKNOWN_TOPIC_OR_PARTITION));
+            if (!partitions.isEmpty()) {
+                known.topics()
+                        .add(new TxnOffsetCommitRequestTopic()
+                                .setName(asked.name())
+                                .setPartitions(partitions));
             }
+        }
+        if (known.topics().isEmpty()) {
+            return CompletableFuture.completedFuture(response.build().data());
         }
         var producer =
                 new TransactionalProducer(request.transactionalId(), request.producerId(), request.producerEpoch());
-        return groups.ask(now -> now.write(
-                        "commit-in-transaction",
-                        producer,
-                        operations -> operations.commitInTransaction(context, known, topicIds)))
-                .thenApply(response -> {
-                    response.topics().addAll(unknown);
-                    return response;
-                })
-                .exceptionally(failure -> TxnOffsetCommitRequest.getErrorResponse(request, error(failure)));
+        return withGroupId(
+                        request.groupId(),
+                        () -> verification
+                                .get()
+                                .thenCompose(error -> error != Errors.NONE
+                                        ? CompletableFuture.completedFuture(refused(context, known, error))
+                                        : groups.ask(now -> now.write(
+                                                "commit-in-transaction",
+                                                producer,
+                                                operations ->
+                                                        operations.commitInTransaction(context, known, topicIds)))))
+                .exceptionally(failure -> refused(context, known, error(failure)))
+                .thenApply(committed -> response.merge(committed).build().data());
     }
 
     /**
-     * The library takes offsets of any topic, and wants both its name and its id. Without the id, those of a deleted topic would
-     * be those of the next one of its name, whose records would be skipped.
-     *
-     * @param unknown gets the answers for what is left out
+     * A transaction may end before the verification, or between it and the write. INVALID_TXN_STATE is fatal for a producer,
+     * so in both cases it is told to abort, if its version knows that error.
      */
-    private OffsetCommitRequestData withoutUnknown(
-            OffsetCommitRequestData request, List<OffsetCommitResponseTopic> unknown) {
-        OffsetCommitRequestData known = request.duplicate().setTopics(new ArrayList<>());
-        for (OffsetCommitRequestTopic asked : request.topics()) {
-            Optional<RegisteredTopic> topic = named(asked.name(), asked.topicId());
-            int partitions = topic.map(found -> found.partitions().size()).orElse(0);
-            Errors error = topic.isEmpty() && asked.name().isEmpty()
-                    ? Errors.UNKNOWN_TOPIC_ID
-                    : Errors.UNKNOWN_TOPIC_OR_PARTITION;
-            var there = new ArrayList<OffsetCommitRequestPartition>();
-            var refused = new ArrayList<OffsetCommitResponsePartition>();
-            for (OffsetCommitRequestPartition partition : asked.partitions()) {
-                if (partition.partitionIndex() >= 0 && partition.partitionIndex() < partitions) {
-                    there.add(partition);
-                } else {
-                    refused.add(new OffsetCommitResponsePartition()
-                            .setPartitionIndex(partition.partitionIndex())
-                            .setErrorCode(error.code()));
-                }
-            }
-            if (!refused.isEmpty()) {
-                unknown.add(new OffsetCommitResponseTopic()
-                        .setName(asked.name())
-                        .setTopicId(asked.topicId())
-                        .setPartitions(refused));
-            }
-            topic.filter(found -> !there.isEmpty())
-                    .ifPresent(found -> known.topics()
-                            .add(new OffsetCommitRequestTopic()
-                                    .setName(found.name())
-                                    .setTopicId(TopicsImage.uuid(found.id()))
-                                    .setPartitions(there)));
-        }
-        return known;
+    private static TxnOffsetCommitResponseData refused(
+            RequestContext context, TxnOffsetCommitRequestData request, Errors error) {
+        boolean abortable = error == Errors.INVALID_TXN_STATE && context.apiVersion() >= KNOWS_ABORTABLE;
+        return TxnOffsetCommitRequest.getErrorResponse(request, abortable ? Errors.TRANSACTION_ABORTABLE : error);
     }
 
     /** @param stable whether an offset that an open transaction may replace is refused instead (KIP-447) */
     public CompletableFuture<OffsetFetchResponseGroup> offsets(
             RequestContext context, OffsetFetchRequestGroup request, boolean stable) {
+        OffsetFetchRequestGroup known = request.duplicate();
+        List<OffsetFetchResponseTopics> unknown = new ArrayList<>();
         if (request.topics() != null) {
-            request.topics()
-                    .forEach(topic -> named(topic.name(), topic.topicId())
-                            .ifPresent(known -> topic.setName(known.name()).setTopicId(TopicsImage.uuid(known.id()))));
+            known.setTopics(new ArrayList<>());
+            for (OffsetFetchRequestTopics asked : request.topics()) {
+                Optional<RegisteredTopic> topic = topic(asked.name(), asked.topicId());
+                if (topic.isEmpty() && OffsetFetchRequest.useTopicIds(context.apiVersion())) {
+                    unknown.add(unknownTopicId(asked));
+                } else {
+                    // With the zero id the library would return the offsets of a deleted topic of this name.
+                    known.topics()
+                            .add(asked.duplicate()
+                                    .setName(topic.map(RegisteredTopic::name).orElse(asked.name()))
+                                    .setTopicId(topic.map(found -> TopicsImage.uuid(found.id()))
+                                            .orElse(Uuid.ONE_UUID)));
+                }
+            }
         }
         // A coordinator that was replaced has old offsets, and may not have heard of it.
         return groups.confirmLeadership()
-                .thenCompose(leads -> offsets(request, stable))
-                .exceptionally(
-                        failure -> OffsetFetchResponse.groupError(request, error(failure), context.apiVersion()));
+                .thenCompose(leads -> offsets(known, stable))
+                .thenApply(found -> found.setTopics(
+                        Stream.concat(found.topics().stream(), unknown.stream()).toList()))
+                .exceptionally(failure -> {
+                    Errors error = error(failure);
+                    // Old clients give up on the first of these errors here, and retry on the second.
+                    return OffsetFetchResponse.groupError(
+                            request,
+                            error == Errors.COORDINATOR_NOT_AVAILABLE ? Errors.NOT_COORDINATOR : error,
+                            context.apiVersion());
+                });
     }
 
     private CompletableFuture<OffsetFetchResponseGroup> offsets(OffsetFetchRequestGroup request, boolean stable) {
         return stable
-                ? read("offsets", library -> library.fetchOffsets(request, Long.MAX_VALUE))
-                : groups.ask(now -> now.read(
-                        "offsets", (operations, end) -> operations.library().fetchOffsets(request, end)));
+                ? read("offsets", operations -> operations.fetchOffsets(request, Long.MAX_VALUE))
+                : groups.ask(now -> now.read("offsets", (operations, end) -> operations.fetchOffsets(request, end)));
+    }
+
+    private static OffsetFetchResponseTopics unknownTopicId(OffsetFetchRequestTopics topic) {
+        return new OffsetFetchResponseTopics()
+                .setTopicId(topic.topicId())
+                .setPartitions(topic.partitionIndexes().stream()
+                        .map(partition -> new OffsetFetchResponsePartitions()
+                                .setPartitionIndex(partition)
+                                .setCommittedOffset(OffsetFetchResponse.INVALID_OFFSET)
+                                .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code()))
+                        .toList());
     }
 
     public CompletableFuture<OffsetDeleteResponseData> deleteOffsets(
             RequestContext context, OffsetDeleteRequestData request) {
+        var response = new OffsetDeleteResponse.Builder();
+        var known = new OffsetDeleteRequestData().setGroupId(request.groupId());
+        for (OffsetDeleteRequestTopic asked : request.topics()) {
+            var partitions = existing(
+                    images.latest().topic(asked.name()),
+                    asked.partitions(),
+                    OffsetDeleteRequestPartition::partitionIndex,
+                    unknown -> response.addPartitions(
+                            asked.name(), unknown, Function.identity(), Errors.UNKNOWN_TOPIC_OR_PARTITION));
+            if (!partitions.isEmpty()) {
+                known.topics()
+                        .add(new OffsetDeleteRequestTopic()
+                                .setName(asked.name())
+                                .setPartitions(partitions));
+            }
+        }
         return write(
                         "delete-offsets",
                         request.groupId(),
                         Trigger.TOPICS,
-                        library -> library.deleteOffsets(context, request))
+                        library -> library.deleteOffsets(context, known))
+                .thenApply(deleted -> response.merge(deleted).build().data())
                 .exceptionally(failure -> new OffsetDeleteResponseData()
                         .setErrorCode(error(failure).code()));
     }
@@ -294,7 +440,9 @@ public final class KafkaGroups {
     public CompletableFuture<ListGroupsResponseData> list(ListGroupsRequestData request) {
         return read(
                         "list",
-                        library -> library.listGroups(request.statesFilter(), request.typesFilter(), Long.MAX_VALUE))
+                        operations -> operations
+                                .library()
+                                .listGroups(request.statesFilter(), request.typesFilter(), Long.MAX_VALUE))
                 .thenApply(listed -> new ListGroupsResponseData().setGroups(listed))
                 .exceptionally(failure -> {
                     Errors error = error(failure);
@@ -305,75 +453,120 @@ public final class KafkaGroups {
 
     public CompletableFuture<List<DescribeGroupsResponseData.DescribedGroup>> describe(
             RequestContext context, List<String> groupIds) {
-        return read("describe", library -> library.describeGroups(context, groupIds, Long.MAX_VALUE))
-                .exceptionally(failure -> groupIds.stream()
-                        .map(group -> new DescribeGroupsResponseData.DescribedGroup()
-                                .setGroupId(group)
-                                .setErrorCode(error(failure).code()))
-                        .toList());
+        return read("describe", operations -> operations.library().describeGroups(context, groupIds, Long.MAX_VALUE))
+                .exceptionally(failure -> DescribeGroupsRequest.getErrorDescribedGroupList(groupIds, error(failure)));
     }
 
     public CompletableFuture<List<ConsumerGroupDescribeResponseData.DescribedGroup>> describeConsumerGroups(
             List<String> groupIds) {
-        return read("describe", library -> library.consumerGroupDescribe(groupIds, Long.MAX_VALUE))
-                .exceptionally(failure -> groupIds.stream()
-                        .map(group -> new ConsumerGroupDescribeResponseData.DescribedGroup()
-                                .setGroupId(group)
-                                .setErrorCode(error(failure).code()))
-                        .toList());
+        return describe(
+                groupIds,
+                (library, valid) -> library.consumerGroupDescribe(valid, Long.MAX_VALUE),
+                ConsumerGroupDescribeRequest::getErrorDescribedGroupList);
+    }
+
+    public CompletableFuture<List<StreamsGroupDescribeResponseData.DescribedGroup>> describeStreamsGroups(
+            List<String> groupIds) {
+        return describe(
+                groupIds,
+                (library, valid) -> library.streamsGroupDescribe(valid, Long.MAX_VALUE),
+                StreamsGroupDescribeRequest::getErrorDescribedGroupList);
+    }
+
+    private <T> CompletableFuture<List<T>> describe(
+            List<String> groupIds,
+            BiFunction<GroupCoordinatorShard, List<String>, List<T>> describe,
+            BiFunction<List<String>, Errors, List<T>> refuse) {
+        List<String> valid = groupIds.stream().filter(id -> !id.isEmpty()).toList();
+        List<T> invalid = refuse.apply(groupIds.stream().filter(String::isEmpty).toList(), Errors.INVALID_GROUP_ID);
+        return read("describe", operations -> describe.apply(operations.library(), valid))
+                .exceptionally(failure -> refuse.apply(valid, error(failure)))
+                .thenApply(described ->
+                        Stream.concat(invalid.stream(), described.stream()).toList());
     }
 
     public CompletableFuture<DeleteGroupsResponseData> delete(RequestContext context, List<String> groupIds) {
-        return groups.ask("delete", operations -> operations.library().deleteGroups(context, groupIds))
-                .thenApply(deleted -> new DeleteGroupsResponseData().setResults(deleted))
-                .exceptionally(failure -> {
-                    var response = new DeleteGroupsResponseData();
-                    groupIds.forEach(group -> response.results()
-                            .add(new DeletableGroupResult()
-                                    .setGroupId(group)
-                                    .setErrorCode(error(failure).code())));
-                    return response;
-                });
+        // The tombstones of a group cannot be replayed twice.
+        List<String> distinct = groupIds.stream().distinct().toList();
+        return groups.ask("delete", operations -> operations.library().deleteGroups(context, distinct))
+                .exceptionally(failure -> DeleteGroupsRequest.getErrorResultCollection(distinct, error(failure)))
+                .thenApply(deleted -> new DeleteGroupsResponseData().setResults(deleted));
     }
 
-    private Optional<RegisteredTopic> named(String name, Uuid id) {
+    private Optional<RegisteredTopic> topic(String name, Uuid id) {
         return name.isEmpty()
                 ? images.latest().topic(TopicsImage.uuid(id))
                 : images.latest().topic(name);
     }
 
-    private <T> CompletableFuture<T> write(
-            String name,
-            String groupId,
-            Trigger trigger,
-            Function<GroupCoordinatorShard, CoordinatorResult<T, CoordinatorRecord>> request) {
+    /**
+     * The partitions that the topic has. The library would take any.
+     *
+     * @param unknown gets the indexes of the others, if there are any or the topic is unknown
+     */
+    private static <P> List<P> existing(
+            Optional<RegisteredTopic> topic,
+            List<P> partitions,
+            ToIntFunction<P> indexOf,
+            Consumer<List<Integer>> unknown) {
+        int count = topic.map(found -> found.partitions().size()).orElse(0);
+        List<P> existing = new ArrayList<>();
+        List<Integer> others = new ArrayList<>();
+        for (P partition : partitions) {
+            int index = indexOf.applyAsInt(partition);
+            if (index >= 0 && index < count) {
+                existing.add(partition);
+            } else {
+                others.add(index);
+            }
+        }
+        if (topic.isEmpty() || !others.isEmpty()) {
+            unknown.accept(others);
+        }
+        return existing;
+    }
+
+    private interface ShardWrite<T> extends Function<GroupCoordinatorShard, CoordinatorResult<T, CoordinatorRecord>> {}
+
+    private <T> CompletableFuture<T> write(String name, String groupId, Trigger trigger, ShardWrite<T> request) {
         return write(name, groupId, false, trigger, request);
     }
 
+    /** @param creates whether the request creates the group if there is none */
     private <T> CompletableFuture<T> write(
-            String name,
-            String groupId,
-            boolean begins,
-            Trigger trigger,
-            Function<GroupCoordinatorShard, CoordinatorResult<T, CoordinatorRecord>> request) {
-        return groups.ask(name, operations -> operations.inKafkasWords(groupId, begins, trigger, request));
+            String name, String groupId, boolean creates, Trigger trigger, ShardWrite<T> request) {
+        return withGroupId(
+                groupId,
+                () -> groups.ask(name, operations -> operations.inKafkasWords(groupId, creates, trigger, request)));
     }
 
-    private <T> CompletableFuture<T> read(String name, Function<GroupCoordinatorShard, T> question) {
-        return groups.ask(
-                name, operations -> new CoordinatorResult<>(new ArrayList<>(), question.apply(operations.library())));
+    private static <T> CompletableFuture<T> withGroupId(String groupId, Supplier<CompletableFuture<T>> operation) {
+        return groupId.isEmpty()
+                ? CompletableFuture.failedFuture(Errors.INVALID_GROUP_ID.exception())
+                : operation.get();
+    }
+
+    /** Reads the latest state, and answers once that state is on a majority. */
+    private <T> CompletableFuture<T> read(String name, Function<GroupOperations, T> question) {
+        return groups.ask(name, operations -> new CoordinatorResult<>(new ArrayList<>(), question.apply(operations)));
     }
 
     static Errors error(Throwable failure) {
+        return apiError(failure).error();
+    }
+
+    private static ApiError apiError(Throwable failure) {
         Throwable cause = Futures.cause(failure);
-        if (cause instanceof GroupRefusedException) {
-            return Errors.POLICY_VIOLATION;
+        if (cause instanceof GroupRefusedException refused) {
+            return new ApiError(
+                    Errors.POLICY_VIOLATION,
+                    refused.refusal().message() + "; " + refused.refusal().hint());
         }
         if (cause instanceof RejectedExecutionException) {
             // The coordinator was closed meanwhile. The library has no error for it, and clients would give up.
-            return Errors.NOT_COORDINATOR;
+            return new ApiError(Errors.NOT_COORDINATOR);
         }
         return CoordinatorOperationExceptionHelper.handleOperationException(
-                "a request of a Kafka client", "", cause, (error, message) -> error, LOG);
+                "a request of a Kafka client", "", cause, ApiError::new, LOG);
     }
 }

@@ -1,25 +1,33 @@
 package io.raftlog.broker.group.hosted;
 
 import io.raftlog.broker.group.ConsumerGroupInfo.Cause;
+import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
 import io.raftlog.broker.group.hosted.RebalanceHistory.Trigger;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorTimer;
 
 /**
  * Adds rebalance notes to the results of the library's timers: a member that expires or does not revoke a partition in
- * time, a group that is empty.
+ * time, a group that is empty. It also gives the sessions of SDK members their own length.
  *
  * <p>Confined to the coordinator's thread.
  */
-record NotingTimer(CoordinatorTimer<CoordinatorRecord> timer, RebalanceHistory history, DeletedGroupNotes gone)
+record NotingTimer(
+        CoordinatorTimer<CoordinatorRecord> timer,
+        RebalanceHistory history,
+        DeletedGroupNotes gone,
+        SdkSessions sessions)
         implements CoordinatorTimer<CoordinatorRecord> {
     private static final int MEMBER_ID_CHARS = 36;
+    private static final String SESSION_TIMEOUT = "session-timeout-";
 
     @Override
     public void schedule(
             String key, long delay, TimeUnit unit, boolean retry, TimeoutOperation<CoordinatorRecord> operation) {
-        timer.schedule(key, delay, unit, retry, noted(key, operation));
+        long delayMs = sdkSessionTimeoutMs(key).orElse(unit.toMillis(delay));
+        timer.schedule(key, delayMs, TimeUnit.MILLISECONDS, retry, noted(key, operation));
     }
 
     @Override
@@ -53,10 +61,19 @@ record NotingTimer(CoordinatorTimer<CoordinatorRecord> timer, RebalanceHistory h
         return () -> gone.clear(history.note(operation.generateRecords(), triggerOf(key)));
     }
 
+    /** The key of a session's timer is the prefix, the group id, a dash and the member id. */
+    private OptionalLong sdkSessionTimeoutMs(String key) {
+        int dash = key.length() - MEMBER_ID_CHARS - 1;
+        return key.startsWith(SESSION_TIMEOUT) && dash >= SESSION_TIMEOUT.length()
+                ? sessions.timeoutMs(
+                        new MemberKey(key.substring(SESSION_TIMEOUT.length(), dash), key.substring(dash + 1)))
+                : OptionalLong.empty();
+    }
+
     /** The library's timer keys end with the member id. */
     private static Trigger triggerOf(String key) {
         String memberId = key.substring(Math.max(0, key.length() - MEMBER_ID_CHARS));
-        if (key.startsWith("session-timeout-")) {
+        if (key.startsWith(SESSION_TIMEOUT)) {
             return new Trigger(Cause.MEMBER_EXPIRED, memberId);
         }
         if (key.startsWith("rebalance-timeout-")) {

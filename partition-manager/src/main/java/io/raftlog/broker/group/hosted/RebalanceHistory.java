@@ -25,6 +25,8 @@ import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmen
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmentMemberValue;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmentMetadataKey;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmentMetadataValue;
+import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataKey;
+import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataValue;
 
 /**
  * Records each rebalance of a group together with the records that cause it: time, cause, member, number of partitions
@@ -54,6 +56,8 @@ final class RebalanceHistory {
 
     /** The same result, with a note if it starts a rebalance or completes an assignment. */
     <T> CoordinatorResult<T, CoordinatorRecord> note(CoordinatorResult<T, CoordinatorRecord> result, Trigger trigger) {
+        // The result of each request and each timer passes here.
+        index.observe(result);
         Map<NoteKey, RebalanceNote> notes = new LinkedHashMap<>();
         Map<String, Integer> moved = new LinkedHashMap<>();
         for (CoordinatorRecord record : result.records()) {
@@ -62,9 +66,10 @@ final class RebalanceHistory {
             }
             if (record.key() instanceof ConsumerGroupMetadataKey group) {
                 int epoch = ((ConsumerGroupMetadataValue) record.value().message()).epoch();
-                if (epoch > index.epoch(group.groupId())) {
-                    notes.put(slot(group.groupId(), epoch), begun(group.groupId(), epoch, trigger, result.records()));
-                }
+                noteIfNew(group.groupId(), epoch, trigger, result.records(), notes);
+            } else if (record.key() instanceof StreamsGroupMetadataKey group) {
+                int epoch = ((StreamsGroupMetadataValue) record.value().message()).epoch();
+                noteIfNew(group.groupId(), epoch, trigger, result.records(), notes);
             } else if (record.key() instanceof ConsumerGroupTargetAssignmentMemberKey member) {
                 Set<PartitionId> target = GroupIndex.targetIn((ConsumerGroupTargetAssignmentMemberValue)
                         record.value().message());
@@ -93,6 +98,17 @@ final class RebalanceHistory {
         List<CoordinatorRecord> records = new ArrayList<>(result.records());
         notes.forEach((key, note) -> records.add(GroupNote.record(key, note)));
         return with(result, records);
+    }
+
+    private void noteIfNew(
+            String groupId,
+            int epoch,
+            Trigger trigger,
+            List<CoordinatorRecord> records,
+            Map<NoteKey, RebalanceNote> notes) {
+        if (epoch > index.epoch(groupId)) {
+            notes.put(slot(groupId, epoch), begun(groupId, epoch, trigger, records));
+        }
     }
 
     /** The same result with other records. */

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
@@ -34,6 +35,11 @@ record ShardOffsets(GroupCoordinatorShard library, Supplier<CoordinatorMetadataI
         Map<PartitionId, String> wanted = new LinkedHashMap<>();
         partitions.forEach(offset -> wanted.put(offset.partition(), offset.topic()));
         return fetch(groupId, Optional.empty(), wanted, Long.MAX_VALUE);
+    }
+
+    /** Empty if there is no topic of this name. */
+    Optional<UUID> topicId(String name) {
+        return image.get().topicMetadata(name).map(topic -> TopicsImage.uuid(topic.id()));
     }
 
     /** The offsets of all existing topics. */

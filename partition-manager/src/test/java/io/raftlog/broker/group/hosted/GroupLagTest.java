@@ -1,6 +1,7 @@
 package io.raftlog.broker.group.hosted;
 
 import static io.raftlog.broker.group.hosted.SimulatedGroups.GROUP;
+import static io.raftlog.broker.group.hosted.SimulatedGroups.ORIGIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.group.CoordinatorAccess;
@@ -10,6 +11,7 @@ import io.raftlog.broker.group.GroupHeartbeats.MemberEpoch;
 import io.raftlog.broker.group.GroupLagHandler;
 import io.raftlog.broker.group.GroupLagHandler.Lag;
 import io.raftlog.broker.group.GroupLagHandler.PartitionLag;
+import io.raftlog.broker.group.GroupOffsets.Commit;
 import io.raftlog.broker.group.LeaderQueries;
 import io.raftlog.broker.request.Answer;
 import io.raftlog.broker.request.MetadataAccess;
@@ -22,6 +24,7 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -66,6 +69,18 @@ class GroupLagTest {
         assertThat(lag().caughtUpInMs()).isEqualTo(-1);
     }
 
+    @Test
+    void theLagOfManyGroupsDoesNotFillTheCoordinatorsQueue() {
+        List<String> ids = Collections.nCopies(10_001, GROUP);
+        join();
+
+        var lags = handler().handle(ids);
+        var commit = groups.coordinator().commit(new Commit("other", Optional.empty(), ORIGIN, List.of(), false));
+
+        assertThat(groups.given(commit).refused()).isEmpty();
+        assertThat(groups.given(lags)).hasSameSizeAs(ids).allMatch(named -> named.lag() instanceof Answer.Given<Lag>);
+    }
+
     private int join() {
         return groups.given(groups.beat(groups.coordinator(), MEMBER, GroupHeartbeats.JOIN, Set.of()))
                 .memberEpoch();
@@ -76,17 +91,20 @@ class GroupLagTest {
     }
 
     private Lag lag() {
+        return ((Answer.Given<Lag>)
+                        groups.given(handler().handle(List.of(GROUP))).get(0).lag())
+                .value();
+    }
+
+    private GroupLagHandler handler() {
         ServingGate gate = new ServingGate();
         gate.open();
         MetadataAccess metadata = new MetadataAccess(
                 new NoGroup(), groups.log.images, Duration.ZERO, (delay, action) -> () -> {}, Runnable::run);
-        var handler = new GroupLagHandler(
+        return new GroupLagHandler(
                 new CoordinatorAccess(1, groups.coordinator(), metadata, gate),
                 new Logs(),
                 new GroupConsumptionRate(() -> 0));
-        return ((Answer.Given<Lag>)
-                        groups.given(handler.handle(List.of(GROUP))).get(0).lag())
-                .value();
     }
 
     private final class Logs implements LeaderQueries {

@@ -80,8 +80,12 @@ abstract class KafkaGroupRequests {
     }
 
     Errors commitInTransaction(long producer, int partition, long offset) {
+        return commitInTransaction((short) 3, producer, partition, offset);
+    }
+
+    Errors commitInTransaction(short version, long producer, int partition, long offset) {
         var response = settled(kafka.commitInTransaction(
-                context(ApiKeys.TXN_OFFSET_COMMIT, (short) 3),
+                context(ApiKeys.TXN_OFFSET_COMMIT, version),
                 new TxnOffsetCommitRequestData()
                         .setTransactionalId("t" + producer)
                         .setGroupId(GROUP)
@@ -91,7 +95,8 @@ abstract class KafkaGroupRequests {
                                 .setName(TOPIC)
                                 .setPartitions(List.of(new TxnOffsetCommitRequestPartition()
                                         .setPartitionIndex(partition)
-                                        .setCommittedOffset(offset)))))));
+                                        .setCommittedOffset(offset))))),
+                () -> CompletableFuture.completedFuture(Errors.NONE)));
         return Errors.forCode(response.topics().get(0).partitions().get(0).errorCode());
     }
 
@@ -159,8 +164,11 @@ abstract class KafkaGroupRequests {
                                 .setCommittedOffset(500)))));
         var response = settled(kafka.commit(context(ApiKeys.OFFSET_COMMIT, version), request));
         assertThat(response.topics()).hasSize(1);
-        assertThat(response.topics().get(0).name()).isEqualTo(name);
-        assertThat(response.topics().get(0).topicId()).isEqualTo(topicId);
+        if (version == BY_ID) {
+            assertThat(response.topics().get(0).topicId()).isEqualTo(topicId);
+        } else {
+            assertThat(response.topics().get(0).name()).isEqualTo(name);
+        }
         return Errors.forCode(response.topics().get(0).partitions().get(0).errorCode());
     }
 
@@ -170,13 +178,13 @@ abstract class KafkaGroupRequests {
         return offset.committedOffset();
     }
 
-    private <T> T settled(CompletableFuture<T> answer) {
+    <T> T settled(CompletableFuture<T> answer) {
         groups.settle();
         assertThat(answer).isDone();
         return answer.join();
     }
 
-    private static RequestContext context(ApiKeys api, short version) {
+    static RequestContext context(ApiKeys api, short version) {
         return new RequestContext(
                 new RequestHeader(api, version, "client", 1),
                 "connection",

@@ -3,10 +3,17 @@ package io.raftlog.broker.group.hosted;
 import static io.raftlog.broker.group.hosted.SimulatedGroups.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,6 +34,28 @@ class KafkaGroupsTest extends KafkaGroupRequests {
         assertThat(commit(BY_NAME, TOPIC, Uuid.ZERO_UUID, 0)).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
         assertThat(commit(BY_ID, "", deleted, 0)).isEqualTo(Errors.UNKNOWN_TOPIC_ID);
 
+        groups.log.createTopic(TOPIC, 1);
+        assertThat(committed()).isEqualTo(-1);
+    }
+
+    @Test
+    void anOffsetWithARetentionOfItsOwnStillBelongsToItsTopicAtTheNextCoordinator() {
+        var offset = new OffsetCommitRequestPartition().setCommittedOffset(500);
+        var request = new OffsetCommitRequestData()
+                .setGroupId(SimulatedGroups.GROUP)
+                .setRetentionTimeMs(86_400_000)
+                .setTopics(List.of(new OffsetCommitRequestTopic().setName(TOPIC).setPartitions(List.of(offset))));
+        settled(kafka.commit(context(ApiKeys.OFFSET_COMMIT, (short) 3), request));
+        failOver();
+        var all =
+                new OffsetFetchRequestGroup().setGroupId(SimulatedGroups.GROUP).setTopics(null);
+
+        assertThat(settled(kafka.offsets(context(ApiKeys.OFFSET_FETCH, BY_ID), all, false))
+                        .topics())
+                .extracting(OffsetFetchResponseTopics::topicId)
+                .containsExactly(id());
+
+        groups.log.deleteTopic(TOPIC);
         groups.log.createTopic(TOPIC, 1);
         assertThat(committed()).isEqualTo(-1);
     }
@@ -137,6 +166,7 @@ class KafkaGroupsTest extends KafkaGroupRequests {
         end(PRODUCER, true);
 
         assertThat(commitInTransaction(PRODUCER, 700)).isEqualTo(Errors.INVALID_TXN_STATE);
+        assertThat(commitInTransaction((short) 4, PRODUCER, 0, 700)).isEqualTo(Errors.TRANSACTION_ABORTABLE);
         assertThat(errorOfOffset()).isEqualTo(Errors.NONE);
     }
 

@@ -19,6 +19,7 @@ import io.raftlog.broker.request.MetadataGroup;
 import io.raftlog.broker.transaction.TransactionCommands;
 import io.raftlog.broker.transaction.TransactionGate;
 import io.raftlog.broker.transaction.TransactionHandlers;
+import io.raftlog.broker.transaction.TransactionLimits;
 import io.raftlog.broker.transaction.TransactionRequestHandler;
 import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.metadata.MetadataCommand;
@@ -192,7 +193,11 @@ class MemberTransactionsTest {
         var handler = new FetchOffsetsHandler(
                 new CoordinatorAccess(MemoryNode.NODE, groups.coordinator(), metadata, timer.gate),
                 new TransactionRequestHandler(
-                        new TransactionHandlers(commands, gate, groups.log.images),
+                        new TransactionHandlers(
+                                commands,
+                                gate,
+                                groups.log.images,
+                                new TransactionLimits(Duration.ofHours(1), Duration.ofDays(7), 1 << 20)),
                         new InitProducerHandler(MemoryNode.NODE, metadata, timer.gate),
                         InstantSource.system()));
         var answer = handler.handle(GROUP, who.self(), List.of(groups.partition(0)));

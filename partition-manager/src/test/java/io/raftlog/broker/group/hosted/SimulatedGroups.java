@@ -22,6 +22,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -36,6 +37,7 @@ final class SimulatedGroups {
     static final String TOPIC = "t";
     static final int SESSION_MS = 5_000;
     static final int HEARTBEAT_MS = 1_000;
+    static final Duration RETENTION = Duration.ofHours(1);
     static final Origin ORIGIN = new Origin("test", InetAddress.getLoopbackAddress());
 
     final VirtualEnvironment world = new VirtualEnvironment();
@@ -53,7 +55,12 @@ final class SimulatedGroups {
         topicId = log.createTopic(TOPIC, partitions).topicId();
         for (int i = 0; i < 2; i++) {
             nodes.add(new HostedGroups(
-                    new GroupSettings(Duration.ofMillis(HEARTBEAT_MS), Duration.ofMillis(SESSION_MS), limits),
+                    new GroupSettings(
+                            Duration.ofMillis(HEARTBEAT_MS),
+                            Duration.ofMillis(SESSION_MS),
+                            limits,
+                            RETENTION,
+                            Map.of("group.initial.rebalance.delay.ms", 500)),
                     log.images,
                     world::open,
                     lifecycle::add,

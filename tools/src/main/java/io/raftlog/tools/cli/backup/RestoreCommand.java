@@ -37,7 +37,7 @@ public final class RestoreCommand extends ChangingSubcommand {
         record Topic(String name, int partitions, int replicas, long records, long bytes, long expiredBytes) {
             static Topic of(Planned planned) {
                 return new Topic(
-                        planned.topic().name(),
+                        planned.name(),
                         planned.topic().partitions().size(),
                         planned.replicas(),
                         planned.topic().records(),
@@ -91,7 +91,20 @@ public final class RestoreCommand extends ChangingSubcommand {
             description = "A configuration for each topic, instead of its own. May be repeated.")
     Map<String, String> configs = Map.of();
 
-    @Option(names = "--continue", description = "Complete an interrupted restoration: the topics may exist.")
+    @Option(
+            names = "--rename",
+            paramLabel = "OLD=NEW",
+            description = "Restore a topic, and the offsets in it, under another name. May be repeated.")
+    Map<String, String> renames = Map.of();
+
+    @Option(
+            names = "--skip-invalid-batches",
+            description = "Leave the offsets of batches with unreadable records empty, and name each.")
+    boolean skipInvalidBatches;
+
+    @Option(
+            names = "--continue",
+            description = "Complete an interrupted or partly refused restoration: the topics may exist.")
     boolean proceed;
 
     @Option(names = "--apply", description = "Do it.")
@@ -103,7 +116,7 @@ public final class RestoreCommand extends ChangingSubcommand {
             Restore restore = new Restore(
                     client,
                     stdio().directory().resolve(folder),
-                    new Restore.Options(Set.copyOf(topics), replicas, configs, proceed));
+                    new Restore.Options(Set.copyOf(topics), replicas, configs, proceed, renames, skipInvalidBatches));
             List<Planned> planned = restore.plan();
             if (apply) {
                 apply(restore, planned);
@@ -113,6 +126,7 @@ public final class RestoreCommand extends ChangingSubcommand {
                     BackupView.of(restore.backup(), restore.manifest()),
                     planned.stream().map(RestoreView.Topic::of).toList());
             output().print(view, it -> it.lines(command() + " --apply"));
+            restore.requireNoRefusals();
         }
         return ExitCode.OK;
     }
@@ -124,7 +138,7 @@ public final class RestoreCommand extends ChangingSubcommand {
         AtomicLong written = new AtomicLong();
         Runtime.getRuntime().addShutdownHook(onInterrupt);
         try (Progress progress = Progress.of(stdio(), "restore", "bytes", bytes)) {
-            restore.apply(planned, some -> progress.at(written.addAndGet(some)));
+            restore.apply(planned, some -> progress.at(written.addAndGet(some)), this::say);
         } finally {
             Runtime.getRuntime().removeShutdownHook(onInterrupt);
         }

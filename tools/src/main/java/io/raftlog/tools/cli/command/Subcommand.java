@@ -3,6 +3,7 @@ package io.raftlog.tools.cli.command;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cli.output.Output;
@@ -158,13 +159,13 @@ public abstract class Subcommand implements Callable<Integer> {
             return;
         }
         if (global().noInput || !stdio().isInteractive()) {
-            throw CommandFailure.usage(question + " needs to be confirmed", "add --yes if you mean it");
+            throw CommandFailure.usage(question + " That needs to be confirmed.", "add --yes if you mean it");
         }
-        stdio().err().print(question + " Type " + expected + " to go on: ");
+        stdio().err().print(Names.escaped(question + " Type " + expected + " to go on: "));
         stdio().err().flush();
         try {
             BufferedReader reader = new BufferedReader(new InputStreamReader(stdio().in(), StandardCharsets.UTF_8));
-            if (!expected.equals(reader.readLine())) {
+            if (!Names.escaped(expected).equals(reader.readLine())) {
                 throw CommandFailure.usage("not confirmed; nothing was changed");
             }
         } catch (IOException e) {

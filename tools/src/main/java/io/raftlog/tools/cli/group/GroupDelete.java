@@ -3,6 +3,7 @@ package io.raftlog.tools.cli.group;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
@@ -45,7 +46,7 @@ final class GroupDelete extends ChangingSubcommand {
             throw CommandFailure.of(
                     ErrorCode.GROUP_NOT_EMPTY,
                     "group \"" + group + "\" has running members",
-                    "stop them; list them: raftlog group members " + group);
+                    "stop them; list them: raftlog group members " + Names.shellWord(group));
         }
     }
 }

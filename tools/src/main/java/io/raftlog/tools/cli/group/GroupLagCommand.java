@@ -4,6 +4,9 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.admin.GroupState;
+import io.raftlog.client.error.RefusedException;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cli.output.Table;
@@ -13,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -85,7 +89,15 @@ final class GroupLagCommand extends Subcommand {
             }
             List<View> all = new ArrayList<>();
             for (CompletableFuture<GroupLag> each : asked.values()) {
-                all.add(View.of(await(each)));
+                try {
+                    all.add(View.of(await(each)));
+                } catch (ExecutionException e) {
+                    // A group may have expired, or been deleted, since it was listed.
+                    if (!(e.getCause() instanceof RefusedException refused
+                            && refused.code() == ErrorCode.UNKNOWN_GROUP)) {
+                        throw e;
+                    }
+                }
             }
             output().print(all, GroupLagCommand::ofAll);
         }
@@ -96,7 +108,7 @@ final class GroupLagCommand extends Subcommand {
         Table table = new Table("GROUP", "STATE", "LAG", "BEHIND", "CATCHES UP IN");
         for (View each : groups) {
             table.row(
-                    each.groupId(),
+                    Names.shellWord(each.groupId()),
                     each.state(),
                     GroupView.orUnknown(each.records()),
                     GroupView.duration(each.behindMs()),

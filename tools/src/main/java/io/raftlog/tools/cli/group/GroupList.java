@@ -2,6 +2,7 @@ package io.raftlog.tools.cli.group;
 
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.GroupListing;
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cli.output.Table;
@@ -25,7 +26,7 @@ final class GroupList extends Subcommand {
 
     private static List<String> table(List<GroupListing> groups) {
         Table table = new Table("GROUP", "STATE", "MEMBERS");
-        groups.forEach(group -> table.row(group.groupId(), group.state(), group.members()));
+        groups.forEach(group -> table.row(Names.shellWord(group.groupId()), group.state(), group.members()));
         return table.lines();
     }
 }

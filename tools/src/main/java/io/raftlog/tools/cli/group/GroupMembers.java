@@ -1,6 +1,7 @@
 package io.raftlog.tools.cli.group;
 
 import io.raftlog.client.RaftlogClient;
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cli.output.Table;
@@ -21,7 +22,7 @@ final class GroupMembers extends Subcommand {
                             .map(GroupView.Member::of)
                             .toList();
             if (members.isEmpty() && output().format().isText()) {
-                say("no running members; start one:  raftlog consume TOPIC -g " + group);
+                say("no running members; start one:  raftlog consume TOPIC -g " + Names.shellWord(group));
             } else {
                 output().print(members, this::table);
             }

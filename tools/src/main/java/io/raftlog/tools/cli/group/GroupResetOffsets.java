@@ -3,6 +3,7 @@ package io.raftlog.tools.cli.group;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.OffsetReset;
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.format.LogPosition;
 import io.raftlog.tools.cli.output.CommandFailure;
@@ -80,7 +81,7 @@ final class GroupResetOffsets extends ChangingSubcommand {
     }
 
     private String next(OffsetResetView view) {
-        String undo = "raftlog group undo " + group + " --apply";
+        String undo = "raftlog group undo " + Names.shellWord(group) + " --apply";
         if (view.moves().stream().allMatch(move -> move.problem().isEmpty()) && !view.changes()) {
             return "the group has these offsets already";
         }
@@ -132,7 +133,7 @@ final class GroupResetOffsets extends ChangingSubcommand {
 
     /** The command line, to be repeated with --apply. */
     private String command() {
-        StringBuilder command = new StringBuilder("raftlog group reset-offsets ").append(group);
+        StringBuilder command = new StringBuilder("raftlog group reset-offsets ").append(Names.shellWord(group));
         command.append(where.to == null ? " --by " + where.by : " --to " + where.to);
         topics.forEach(topic -> command.append(" -t ").append(topic));
         return command.toString();

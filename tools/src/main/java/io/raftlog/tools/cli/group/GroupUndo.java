@@ -3,6 +3,7 @@ package io.raftlog.tools.cli.group;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.OffsetReset;
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.output.ExitCode;
 import picocli.CommandLine.Command;
@@ -33,8 +34,8 @@ final class GroupUndo extends ChangingSubcommand {
                             view -> view.lines(
                                     apply
                                             ? "undone: " + of
-                                            : "apply:  raftlog group undo " + group + " --apply      (undoes " + of
-                                                    + ")"));
+                                            : "apply:  raftlog group undo " + Names.shellWord(group)
+                                                    + " --apply      (undoes " + of + ")"));
         }
         return ExitCode.OK;
     }

@@ -6,6 +6,7 @@ import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.metadata.DidYouMean;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.CommandFailure;
 import java.util.ArrayList;
@@ -41,12 +42,13 @@ final class Groups {
         List<String> advice = new ArrayList<>();
         List<String> meant = DidYouMean.closest(group, all);
         if (!meant.isEmpty()) {
-            advice.add("did you mean: " + String.join(", ", meant));
+            advice.add("did you mean: "
+                    + String.join(", ", meant.stream().map(Names::shellWord).toList()));
         }
         advice.add("all there are:  raftlog group list");
         return CommandFailure.of(
                 ErrorCode.UNKNOWN_GROUP,
-                "group \"" + group + "\" does not exist on the cluster at " + cluster + ".",
+                "group \"" + Names.printable(group) + "\" does not exist on the cluster at " + cluster + ".",
                 advice.toArray(String[]::new));
     }
 

@@ -3,6 +3,7 @@ package io.raftlog.tools.cli.output;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.common.Futures;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.cluster.LocalClusterException;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,12 +56,12 @@ public record ErrorReport(ExitCode exitCode, String code, String message, List<S
         return new ErrorReport(ExitCode.of(refused.code()), refused.code().label(), refused.reason(), advice);
     }
 
-    /** The text output. */
+    /** The text output, without control characters. */
     public List<String> lines() {
         List<String> lines = new ArrayList<>();
         lines.add(code.isEmpty() ? "raftlog: " + message : code + " " + message);
         advice.forEach(line -> lines.add("  " + line));
-        return lines;
+        return lines.stream().flatMap(String::lines).map(Names::escaped).toList();
     }
 
     /** The output of {@code -o json} on standard error. */

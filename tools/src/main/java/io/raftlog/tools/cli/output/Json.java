@@ -93,7 +93,8 @@ public final class Json {
         // Created on demand: it is rarely needed, and costs start-up time.
         YAMLMapper.Builder yaml = configure(YAMLMapper.builder())
                 .disable(YAMLGenerator.Feature.WRITE_DOC_START_MARKER)
-                .enable(YAMLGenerator.Feature.MINIMIZE_QUOTES);
+                .enable(YAMLGenerator.Feature.MINIMIZE_QUOTES)
+                .enable(YAMLGenerator.Feature.ALWAYS_QUOTE_NUMBERS_AS_STRINGS);
         return write(yaml.build(), value).stripTrailing();
     }
 

@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli.output;
 
+import io.raftlog.protocol.Names;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Function;
@@ -33,7 +34,8 @@ public final class Output {
     public <T> void print(T value, Function<T, List<String>> text) {
         switch (format) {
             case TABLE, WIDE -> {
-                text.apply(value).forEach(stdout::line);
+                // Clients choose ids, and must not control the terminal of an operator with them.
+                text.apply(value).forEach(line -> stdout.line(Names.escaped(line)));
                 if (!clusterId.isEmpty()) {
                     stdout.line("cluster: " + clusterId);
                 }

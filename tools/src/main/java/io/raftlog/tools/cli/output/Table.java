@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli.output;
 
+import io.raftlog.protocol.Names;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,14 +19,14 @@ public final class Table {
         this.headings = List.of(headings);
     }
 
-    /** Adds a row. Cells are formatted by {@link String#valueOf}, null as a dash. */
+    /** Adds a row. Cells are formatted by {@link String#valueOf}, null as a dash, and control characters are escaped. */
     public Table row(@Nullable Object... cells) {
         if (cells.length != headings.size()) {
             throw new IllegalArgumentException(cells.length + " cells under " + headings.size() + " headings");
         }
         List<String> row = new ArrayList<>();
         for (Object cell : cells) {
-            row.add(cell == null ? "-" : cell.toString());
+            row.add(cell == null ? "-" : Names.escaped(cell.toString()));
         }
         rows.add(row);
         return this;

@@ -8,6 +8,7 @@ import io.raftlog.client.admin.Topic;
 import io.raftlog.client.error.OffsetOutOfRangeException;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.command.ReadingRange;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.command.Topics;
@@ -121,6 +122,9 @@ public final class ConsumeCommand extends Subcommand {
     }
 
     private ExitCode runInGroup(String groupId, RecordPrinter printer) throws Exception {
+        if (groupId.isEmpty()) {
+            throw CommandFailure.usage("-g is empty", "name a group, or leave -g out to read without one");
+        }
         if (!partitions.isEmpty() || to != null) {
             throw CommandFailure.usage(
                     "-g reads the partitions that the group assigns; -p and --to cannot be combined with it",
@@ -134,8 +138,8 @@ public final class ConsumeCommand extends Subcommand {
             throw CommandFailure.of(
                     e.code(),
                     e.reason(),
-                    "go on with what is kept:  raftlog group reset-offsets " + groupId + " --to start -t " + topic
-                            + " --apply");
+                    "go on with what is kept:  raftlog group reset-offsets " + Names.shellWord(groupId)
+                            + " --to start -t " + topic + " --apply");
         }
         return ExitCode.OK;
     }

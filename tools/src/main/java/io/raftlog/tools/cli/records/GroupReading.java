@@ -10,6 +10,7 @@ import io.raftlog.client.StartFrom;
 import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.format.LogPosition;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.Stdout;
@@ -77,7 +78,7 @@ record GroupReading(String group, Topic topic, LogPosition from, boolean exitAtE
         }
         throw CommandFailure.usage(
                 "--from is where a new group begins: start, end or @TIME",
-                "to move one that has begun:  raftlog group reset-offsets " + group);
+                "to move one that has begun:  raftlog group reset-offsets " + Names.shellWord(group));
     }
 
     private void read(

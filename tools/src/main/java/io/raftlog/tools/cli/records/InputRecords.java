@@ -108,13 +108,20 @@ final class InputRecords {
         };
     }
 
-    /** Turns an empty value into a tombstone. */
+    /** Turns an empty value into a tombstone, also if its line ends in CR LF. */
     static Reading emptyAsTombstone(Reading reading) {
         return line -> {
             LineFormat.Parts parts = reading.read(line);
-            return Arrays.equals(parts.value(), new byte[0])
+            boolean onlyLineEnd = Arrays.equals(parts.value(), new byte[] {'\r'})
+                    && line[line.length - 1] == '\r'
+                    && isEmpty(reading.read(Arrays.copyOf(line, line.length - 1)));
+            return isEmpty(parts) || onlyLineEnd
                     ? new LineFormat.Parts(parts.key(), null, parts.partition(), parts.timestamp(), parts.headers())
                     : parts;
         };
+    }
+
+    private static boolean isEmpty(LineFormat.Parts parts) {
+        return Arrays.equals(parts.value(), new byte[0]);
     }
 }

@@ -109,7 +109,7 @@ public final class ProduceCommand extends Subcommand {
 
     @Option(
             names = {"-Z", "--tombstone"},
-            description = "Send an empty value as a tombstone, which deletes the key.")
+            description = "Send an empty value as a tombstone, which deletes the key. Its line may end in CR LF.")
     boolean tombstone;
 
     @Option(names = "--dry-run", description = "Only read and check all lines.")

@@ -1,6 +1,7 @@
 package io.raftlog.tools.cli.records;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.raftlog.record.RecordBatch;
 import io.raftlog.tools.cli.format.LineFormat;
 import io.raftlog.tools.cli.format.RecordView;
 import io.raftlog.tools.cli.output.Json;
@@ -129,8 +130,10 @@ final class RecordLine {
             return null;
         }
         try {
-            return Instant.parse(text(timestamp, "timestamp")).toEpochMilli();
-        } catch (DateTimeException e) {
+            long millis = Instant.parse(text(timestamp, "timestamp")).toEpochMilli();
+            // Kafka's port stores times before 1970, which the SDK does not write. They must not stop a copy.
+            return record.has("offset") ? Math.max(RecordBatch.NO_TIMESTAMP, millis) : millis;
+        } catch (DateTimeException | ArithmeticException e) {
             throw new IllegalArgumentException("has an invalid timestamp; write it as 2030-01-31T12:00:00Z", e);
         }
     }

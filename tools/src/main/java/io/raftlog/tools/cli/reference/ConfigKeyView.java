@@ -2,7 +2,6 @@ package io.raftlog.tools.cli.reference;
 
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import org.apache.kafka.common.config.ConfigDef;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +25,7 @@ record ConfigKeyView(
         return new ConfigKeyView(
                 key.name,
                 key.type.name().toLowerCase(Locale.ROOT),
-                key.hasDefault() ? Objects.toString(key.defaultValue) : null,
+                key.hasDefault() ? ConfigDef.convertToString(key.defaultValue, key.type) : null,
                 key.validator == null ? "" : key.validator.toString(),
                 key.importance.name().toLowerCase(Locale.ROOT),
                 key.documentation);

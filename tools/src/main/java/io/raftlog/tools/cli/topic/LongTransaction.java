@@ -4,6 +4,7 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.TransactionListing;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.command.Subcommand;
 import java.time.Duration;
@@ -51,6 +52,6 @@ record LongTransaction(String id, long ageMs, List<Integer> partitions) {
         return List.of(
                 "readers of " + partitions.stream().map(String::valueOf).collect(Collectors.joining(","))
                         + " wait for a transaction that began " + Units.duration(Duration.ofMillis(ageMs)) + " ago",
-                "  see whose it is: raftlog transaction describe " + id);
+                "  see whose it is: raftlog transaction describe " + Names.shellWord(id));
     }
 }

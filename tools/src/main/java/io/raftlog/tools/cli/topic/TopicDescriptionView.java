@@ -174,7 +174,7 @@ record TopicDescriptionView(
         String policy = topic.effectiveConfigs().getOrDefault("cleanup.policy", "delete");
         String newest = policy.contains("compact") ? "the newest record of each key" : "";
         if (!policy.contains("delete")) {
-            return newest;
+            return newest.isEmpty() ? "for ever · no size limit" : newest;
         }
         long time = number("retention.ms");
         long bytes = number("retention.bytes");

@@ -14,6 +14,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -26,9 +29,16 @@ import java.util.function.Predicate;
  * <p>Immutable.
  *
  * @param upgradeFrom the distribution that the nodes run first, if an upgrade is tested
+ * @param config settings of all nodes
  * @param said called with the location of files that remain
  */
-record OwnTestbed(int nodes, Set<FaultKind> kinds, Optional<Path> upgradeFrom, long seed, Consumer<String> said) {
+record OwnTestbed(
+        int nodes,
+        Set<FaultKind> kinds,
+        Optional<Path> upgradeFrom,
+        Map<String, String> config,
+        long seed,
+        Consumer<String> said) {
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
     /** Returns when the nodes are ready. If they do not become ready, they are stopped. */
@@ -62,6 +72,7 @@ record OwnTestbed(int nodes, Set<FaultKind> kinds, Optional<Path> upgradeFrom, l
                     LocalCluster.Layout.DEFAULT
                             .withNodes(nodes)
                             .withFirstPort(firstPort)
+                            .withConfig(nodeConfig())
                             .withPlaces(cables.places()));
             laid.push(cluster::destroy);
             Testbed testbed = canAny(FaultKind::needsDisks)
@@ -123,5 +134,19 @@ record OwnTestbed(int nodes, Set<FaultKind> kinds, Optional<Path> upgradeFrom, l
                     "not available here: " + testbed.cluster().root());
         }
         return parent;
+    }
+
+    /** With Kafka's session of 45 seconds, no member of its consumer protocol would expire during a fault. */
+    private Map<String, String> nodeConfig() {
+        // An earlier version may not know these settings.
+        if (upgradeFrom.isPresent() || config.keySet().stream().anyMatch(key -> key.startsWith("group.consumer."))) {
+            return config;
+        }
+        Map<String, String> all = new HashMap<>(config);
+        for (String prefix : List.of("group.consumer.", "group.consumer.min.")) {
+            all.put(prefix + "session.timeout.ms", "10000");
+            all.put(prefix + "heartbeat.interval.ms", "1000");
+        }
+        return all;
     }
 }

@@ -59,10 +59,25 @@ public final class VerifyCommand extends Subcommand {
 
     private static final double USUAL_RATE = 400;
 
+    /** Retention, compaction and the expiry of members then happen between two faults, and during them. */
+    private static final Map<String, String> SHORT_INTERVALS = Map.of(
+            "retention.check.interval.ms",
+            "1000",
+            "compaction.check.interval.ms",
+            "1000",
+            "group.consumer.min.session.timeout.ms",
+            "10000",
+            "group.consumer.session.timeout.ms",
+            "10000",
+            "group.consumer.min.heartbeat.interval.ms",
+            "1000",
+            "group.consumer.heartbeat.interval.ms",
+            "1000");
+
     @Option(
             names = "--duration",
             paramLabel = "DURATION",
-            description = "How long the clients run; start and checks take half a minute more. Default: 60s.")
+            description = "How long all clients run; start, ramp-up and checks take about a minute more. Default: 60s.")
     Duration duration = Units.parseDuration("60s");
 
     @Option(
@@ -110,6 +125,7 @@ public final class VerifyCommand extends Subcommand {
             names = "--client",
             paramLabel = "NAME",
             description = "The client library: raftlog, or kafka for Kafka's own Java client. With kafka,"
+                    + " there are also topics that are trimmed, expire, are compacted and are created again, and"
                     + " --bootstrap-server can name any cluster that speaks Kafka's protocol. Default: raftlog, with"
                     + " some transactions of Kafka's client where verify injects faults.")
     Client client = Client.RAFTLOG;
@@ -157,8 +173,13 @@ public final class VerifyCommand extends Subcommand {
         Set<FaultKind> kinds = upgradeFrom == null ? kinds(faults == null ? USUAL : faults) : Set.of(FaultKind.ROLLING);
         say("starting " + nodes() + " nodes · seed " + chosen + " · faults "
                 + kinds.stream().map(FaultKind::label).collect(Collectors.joining(",")));
-        OwnTestbed own =
-                new OwnTestbed(nodes(), kinds, Optional.ofNullable(upgradeFrom).map(this::resolved), chosen, this::say);
+        OwnTestbed own = new OwnTestbed(
+                nodes(),
+                kinds,
+                Optional.ofNullable(upgradeFrom).map(this::resolved),
+                client == Client.KAFKA ? SHORT_INTERVALS : Map.of(),
+                chosen,
+                this::say);
         Temporary<Testbed> testbed = own.started();
         boolean passed = false;
         try {

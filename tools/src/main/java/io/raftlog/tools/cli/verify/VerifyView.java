@@ -24,6 +24,11 @@ final class VerifyView {
         result.examples().forEach(example -> lines.add("            " + example));
         result.problems().forEach(problem -> lines.add("  problem   " + problem));
         result.vacuous().forEach(reason -> lines.add("  vacuous   " + reason));
+        result.workloads()
+                .forEach((name, counts) -> lines.add("  workload  " + name + ": "
+                        + counts.entrySet().stream()
+                                .map(count -> Units.count(count.getValue()) + " " + count.getKey())
+                                .collect(Collectors.joining(" · "))));
         lines.add("  faults    " + faults(result));
         result.skipped().forEach((kind, reason) -> lines.add("  skipped   " + kind + ": " + reason));
         lines.add("  pause     writing paused for "

@@ -16,7 +16,9 @@ import org.apache.kafka.common.errors.FencedInstanceIdException;
 import org.apache.kafka.common.errors.IllegalGenerationException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.InvalidProducerEpochException;
+import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.InvalidTxnStateException;
+import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.errors.OutOfOrderSequenceException;
 import org.apache.kafka.common.errors.ProducerFencedException;
@@ -24,9 +26,11 @@ import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.StaleMemberEpochException;
+import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.TransactionAbortableException;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.apache.kafka.common.errors.UnknownProducerIdException;
+import org.apache.kafka.common.errors.UnknownTopicIdException;
 
 /**
  * Exceptions of Kafka's client in raftlog's codes, which the checker knows.
@@ -60,6 +64,11 @@ final class KafkaFailures {
         UNKNOWN.put(ProducerFencedException.class, ErrorCode.INVALID_TRANSACTION_STATE);
         // A record of the transaction was given up.
         UNKNOWN.put(TransactionAbortableException.class, ErrorCode.INVALID_TRANSACTION_STATE);
+        UNKNOWN.put(TopicExistsException.class, ErrorCode.TOPIC_EXISTS);
+        UNKNOWN.put(UnknownTopicIdException.class, ErrorCode.UNKNOWN_TOPIC);
+        // Too few nodes run for a new topic.
+        UNKNOWN.put(InvalidReplicationFactorException.class, ErrorCode.INVALID_REPLICATION_FACTOR);
+        UNKNOWN.put(KafkaStorageException.class, ErrorCode.STORAGE_FULL);
         UNKNOWN.put(RetriableException.class, ErrorCode.TIMED_OUT);
     }
 

@@ -3,15 +3,22 @@ package io.raftlog.tools.verify.kafka;
 import io.raftlog.client.ProducerRecord;
 import io.raftlog.client.RebalanceListener;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.tools.verify.Activity;
+import io.raftlog.tools.verify.Client;
 import io.raftlog.tools.verify.ClientLibrary;
 import io.raftlog.tools.verify.ClusterHealth;
+import io.raftlog.tools.verify.Copier;
+import io.raftlog.tools.verify.Journal;
 import io.raftlog.tools.verify.ReadRecord;
 import io.raftlog.tools.verify.RecordReader;
 import io.raftlog.tools.verify.RecordSender;
+import io.raftlog.tools.verify.Stop;
+import io.raftlog.tools.verify.TransactionLane;
 import io.raftlog.tools.verify.TransactionalSender;
 import io.raftlog.tools.verify.WorkloadPlan;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,19 +31,18 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.config.TopicConfig;
-import org.apache.kafka.common.errors.InvalidProducerEpochException;
-import org.apache.kafka.common.errors.InvalidTxnStateException;
+import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
@@ -48,50 +54,40 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  */
 public record KafkaLibrary(String servers, String groupProtocol) implements ClientLibrary {
     private static final int ANSWER_SECONDS = 60;
-    private static final Duration POLL = Duration.ofMillis(200);
+
     /** The client's default. */
     private static final long REQUEST_TIMEOUT_MS = 30_000;
+
     /** Others wait so long for a member that has gone without a word. */
     private static final int SESSION_MS = 10_000;
-
-    /** Shorter than the faults: requests of transactions are repeated while the first one is on its way. */
-    private static final int IMPATIENT_MS = 2_000;
 
     private static final int READER_TIMEOUT_MS = 20_000;
 
     @Override
     public RecordSender sender(Duration deliveryTimeout, Duration maxBlock) {
-        // If a request ends just when its records expire, the client gives those after them new sequences and sends
-        // them again, although they may be written.
+        // Leaves time to send a record again.
         long requestTimeout = Math.min(REQUEST_TIMEOUT_MS, deliveryTimeout.toMillis() * 2 / 5);
-        Map<String, Object> config = connected();
+        Map<String, Object> config = new HashMap<>();
         config.put(ProducerConfig.LINGER_MS_CONFIG, LINGER.toMillis());
         config.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, (int) deliveryTimeout.toMillis());
         config.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, (int) requestTimeout);
         config.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, maxBlock.toMillis());
-        return new KafkaSender(new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer()));
+        return KafkaSender.idempotent(producer(config));
     }
 
     @Override
     public Optional<Function<String, TransactionalSender>> transactionalSenders() {
-        return Optional.of(id -> new KafkaSender(transactional(id)));
+        return Optional.of(transactions()::sender);
     }
 
-    /** A producer that has fenced its predecessors, and aborted what they have left open. */
-    private Producer<byte[], byte[]> transactional(String id) {
+    private KafkaTransactions transactions() {
+        return new KafkaTransactions(this, KafkaTransactions.Protocol.NEWEST, () -> {});
+    }
+
+    KafkaProducer<byte[], byte[]> producer(Map<String, Object> settings) {
         Map<String, Object> config = connected();
-        config.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, id);
-        config.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, IMPATIENT_MS);
-        config.put(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG, (int) TransactionalSender.TIMEOUT.toMillis());
-        Producer<byte[], byte[]> producer =
-                new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
-        try {
-            KafkaFailures.run(producer::initTransactions);
-            return producer;
-        } catch (RuntimeException e) {
-            producer.close(Duration.ZERO);
-            throw e;
-        }
+        config.putAll(settings);
+        return new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
     }
 
     @Override
@@ -101,44 +97,37 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
             String topic,
             Function<ReadRecord, List<ProducerRecord<byte[], byte[]>>> function,
             BooleanSupplier running) {
-        try (KafkaReader reader = joined(group, topic, RebalanceListener.NONE);
-                KafkaSender sender = new KafkaSender(transactional(group + "/" + member))) {
-            while (running.getAsBoolean()) {
-                KafkaFailures.run(() -> copyPolled(reader.consumer(), sender, function));
-            }
-        }
+        transactions().process(group, member, topic, function, running);
     }
 
-    private static void copyPolled(
-            Consumer<byte[], byte[]> consumer,
-            KafkaSender sender,
-            Function<ReadRecord, List<ProducerRecord<byte[], byte[]>>> function) {
-        ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
-        if (records.isEmpty()) {
-            return;
+    @Override
+    public List<Client> ownWorkloads(WorkloadPlan plan, Journal journal, Stop stop) {
+        List<Client> clients = new ArrayList<>(List.of(
+                new RestingWorkload(RestingWorkload.Deletion.TRIM, this, plan, journal, stop),
+                new RestingWorkload(RestingWorkload.Deletion.RETENTION, this, plan, journal, stop),
+                new PipelineWorkload(this, plan, journal, stop),
+                new CompactionWorkload(this, plan, journal, stop),
+                new RecreationWorkload(this, plan, journal, stop)));
+        if (plan.copiers() > 0) {
+            int number = plan.copiers() + 1;
+            // A member of the group may have no partition in a short run.
+            Activity first = journal.activity("first transaction protocol")
+                    .require("commits")
+                    .requireEvery(Duration.ofMinutes(3), "commits with offsets");
+            clients.add(new TransactionLane(number, firstProtocol(first, "commits")::sender, plan, journal, stop));
+            clients.add(new Copier(number, firstProtocol(first, "commits with offsets")::process, plan, journal, stop));
         }
-        sender.begin();
-        try {
-            for (ConsumerRecord<byte[], byte[]> record : records) {
-                for (ProducerRecord<byte[], byte[]> copy : function.apply(KafkaReader.read(record))) {
-                    // If one fails, the transaction cannot be committed.
-                    sender.producer()
-                            .send(new org.apache.kafka.clients.producer.ProducerRecord<>(
-                                    copy.topic(), copy.partition(), copy.key(), copy.value()));
-                }
-            }
-            sender.producer().sendOffsetsToTransaction(records.nextOffsets(), consumer.groupMetadata());
-            sender.producer().commitTransaction();
-        } catch (InvalidProducerEpochException e) {
-            // The transaction has timed out. Only producers without one must never get this error.
-            throw new InvalidTxnStateException(e.getMessage());
-        }
+        return clients;
+    }
+
+    private KafkaTransactions firstProtocol(Activity activity, String counted) {
+        return new KafkaTransactions(this, KafkaTransactions.Protocol.FIRST, () -> activity.add(counted, 1));
     }
 
     @Override
     public RecordReader reader() {
         // A position that the cluster does not know must be seen, not corrected.
-        return reader(Map.of(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none"));
+        return new KafkaReader(consumer(Map.of(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none")));
     }
 
     @Override
@@ -146,29 +135,35 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
         return joined(group, topic, listener);
     }
 
-    private KafkaReader joined(String group, String topic, RebalanceListener listener) {
+    KafkaReader joined(String group, String topic, RebalanceListener listener) {
+        var member = new KafkaReader(member(group, "earliest"));
+        member.subscribe(topic, listener);
+        return member;
+    }
+
+    /** Has not subscribed yet. */
+    Consumer<byte[], byte[]> member(String group, String reset) {
         Map<String, Object> config = new HashMap<>();
         config.put(ConsumerConfig.GROUP_ID_CONFIG, group);
         config.put(ConsumerConfig.GROUP_PROTOCOL_CONFIG, groupProtocol);
-        config.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
+        config.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, reset);
         config.put(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, 3 * SESSION_MS);
         if (groupProtocol.equals("classic")) {
             // The other protocol's timeout is the cluster's.
             config.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, SESSION_MS);
         }
-        KafkaReader member = reader(config);
-        member.subscribe(topic, listener);
-        return member;
+        return consumer(config);
     }
 
-    private KafkaReader reader(Map<String, Object> settings) {
+    Consumer<byte[], byte[]> consumer(Map<String, Object> settings) {
         Map<String, Object> config = connected();
         config.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
+        config.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
         config.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
         config.put(ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, READER_TIMEOUT_MS);
         config.put(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, READER_TIMEOUT_MS / 2);
         config.putAll(settings);
-        return new KafkaReader(new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+        return new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
     }
 
     @Override
@@ -183,30 +178,34 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
 
     @Override
     public void createTopic(WorkloadPlan workload) throws IOException {
-        int replicas = workload.replicationFactor();
-        // What is acknowledged is on a majority; with less a cluster would promise nothing that could be checked.
-        Map<String, String> configs = Map.of(
-                TopicConfig.RETENTION_MS_CONFIG,
-                "-1",
-                TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG,
-                String.valueOf(replicas / 2 + 1));
-        var topic = new NewTopic(workload.topic(), workload.partitions(), (short) replicas).configs(configs);
+        NewTopic topic = newTopic(workload.topic(), workload.partitions(), workload.replicationFactor(), Map.of());
         ask(
                 "topic " + workload.topic(),
                 admin -> admin.createTopics(List.of(topic)).all());
     }
 
+    /** Without retention, unless the settings have one. */
+    static NewTopic newTopic(String name, int partitions, int replicas, Map<String, String> settings) {
+        Map<String, String> configs = new HashMap<>(settings);
+        configs.putIfAbsent(TopicConfig.RETENTION_MS_CONFIG, "-1");
+        // What is acknowledged is on a majority; with less a cluster would promise nothing that could be checked.
+        configs.put(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, String.valueOf(replicas / 2 + 1));
+        return new NewTopic(name, partitions, (short) replicas).configs(configs);
+    }
+
     @Override
     public void delete(WorkloadPlan workload) throws IOException {
         try {
-            ask(
-                    "group " + workload.group(),
-                    admin -> admin.deleteConsumerGroups(List.of(workload.group()))
-                            .all());
+            List<String> groups = ask("the groups", admin -> admin.listGroups().all()).stream()
+                    .map(GroupListing::groupId)
+                    .filter(workload::isOwnName)
+                    .toList();
+            ask("groups " + groups, admin -> admin.deleteConsumerGroups(groups).all());
         } finally {
-            ask(
-                    "topic " + workload.topic(),
-                    admin -> admin.deleteTopics(List.of(workload.topic())).all());
+            List<String> topics = ask("the topics", admin -> admin.listTopics().names()).stream()
+                    .filter(workload::isOwnName)
+                    .toList();
+            ask("topics " + topics, admin -> admin.deleteTopics(topics).all());
         }
     }
 
@@ -231,6 +230,20 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException(about + ": interrupted", e);
+        }
+    }
+
+    /** For requests among faults. Throws what Kafka's client throws. */
+    <T> T administer(Function<Admin, KafkaFuture<T>> request) {
+        Map<String, Object> config = connected();
+        config.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, READER_TIMEOUT_MS);
+        config.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, READER_TIMEOUT_MS / 2);
+        try (Admin admin = Admin.create(config)) {
+            return request.apply(admin).get();
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof KafkaException known ? known : new KafkaException(e.getCause());
+        } catch (InterruptedException e) {
+            throw new InterruptException(e);
         }
     }
 

@@ -68,8 +68,13 @@ record KafkaReader(Consumer<byte[], byte[]> consumer) implements RecordReader {
     }
 
     static ReadRecord read(ConsumerRecord<byte[], byte[]> record) {
+        return read(new TopicPartition(record.topic(), record.partition()), record);
+    }
+
+    /** @param partition as the history names it */
+    static ReadRecord read(TopicPartition partition, ConsumerRecord<byte[], byte[]> record) {
         return new ReadRecord(
-                new TopicPartition(record.topic(), record.partition()),
+                partition,
                 record.offset(),
                 record.key(),
                 record.value(),

@@ -62,6 +62,30 @@ enum Explanation {
             "",
             "",
             Cause.CHANGED_BIT),
+    /** The cleaner read the flipped bit before the scrub did. It never rewrites a damaged batch. */
+    DAMAGE_FOUND_BY_COMPACTION(
+            "i.r.b.s.CompactionScheduler",
+            "\\S+ cannot be compacted; .*",
+            "",
+            ".*CorruptLogException: \\S+\\.log at byte \\d+: .*",
+            Cause.CHANGED_BIT),
+
+    /** The old segments stay until their replacement is on the disk. */
+    COMPACTION_NOT_FORCED(
+            "i.r.b.s.CompactionScheduler",
+            "\\S+ cannot be compacted; .*",
+            "",
+            ".*java\\.io\\.IOException: Input/output error",
+            Cause.FAILED_FORCE),
+
+    /** The same on a full disk, where even creating a file may fail. */
+    COMPACTION_ON_A_FULL_DISK(
+            "i.r.b.s.CompactionScheduler",
+            "\\S+ cannot be compacted; .*",
+            "",
+            ".*: No space left on device",
+            Cause.FULL_DISK),
+
     /** Every start logs why the node stopped before. The stop itself was checked when it happened. */
     STOP_TOLD_AGAIN(
             "i.r.broker.storage.HaltHistory", "before this start, node \\d+ stopped itself at .*", "", "", Cause.NONE),
@@ -94,14 +118,22 @@ enum Explanation {
      */
     COORDINATOR_CLOSED_AT_WORK(
             "o.a.k.c.c.r.CoordinatorRuntime",
-            "consumer groupsExecution of .+ failed due to EventProcessor is closed\\.\\.",
+            "consumer groups: Execution of .+ failed due to EventProcessor is closed\\.\\.",
             "java\\.util\\.concurrent\\.RejectedExecutionException: EventProcessor is closed\\.",
             "",
             Cause.NONE),
+    /** The group log could not commit in time what a timer wrote, as at the end of a rebalance. The members join again. */
+    GROUP_TIMER_NOT_COMMITTED(
+            "o.a.k.c.c.r.CoordinatorTimerImpl",
+            ".+ The write event .+ for the timer .+ failed due to .+\\. Ignoring it\\. ?",
+            "org\\.apache\\.kafka\\.common\\.errors\\.(Timeout|CoordinatorNotAvailable)Exception: .+",
+            "",
+            Cause.NONE),
+
     /** Offsets, or the end of a transaction, came when that had ended, as after its time-out. They were refused. */
     OFFSETS_AFTER_THEIR_TRANSACTION(
             "o.a.k.c.c.r.CoordinatorRuntime",
-            "consumer groupsFailed to write records to .+ due to an unexpected error: .+",
+            "consumer groups: Failed to write records to .+ due to an unexpected error: .+",
             "org\\.apache\\.kafka\\.common\\.errors\\.InvalidTxnStateException: .+",
             "",
             Cause.NONE);

@@ -74,6 +74,21 @@ class RecordLineProperties {
     }
 
     @Example
+    void aCopiedRecordFromBefore1970HasNoTimestamp() {
+        for (long timestamp : new long[] {-1, -2, Long.MIN_VALUE}) {
+            var record = new RecordView("t", 0, 0, 3, timestamp, null, null, List.of());
+            byte[] line = Json.line(RecordPrinter.Envelope.of(record)).getBytes(UTF_8);
+
+            assertThat(RecordLine.read(line, false).timestamp()).isEqualTo(-1);
+        }
+    }
+
+    @Example
+    void aTimestampBeyondTheRangeOfMillisecondsIsRefused() {
+        assertRefused("{\"value\":\"a\",\"timestamp\":\"+999999999-01-01T00:00:00Z\"}", "invalid timestamp");
+    }
+
+    @Example
     void whatALineWouldLoseIsRefused() {
         assertRefused("{\"key\":\"a\"}", "has no \"value\"");
         assertRefused("{\"vlaue\":\"a\",\"value\":\"b\"}", "\"vlaue\"");

@@ -19,6 +19,7 @@ class VerifyViewTest {
                         "  anomaly   lost-acked 1,200×",
                         "            verify/0: value 17 is gone",
                         "  problem   node 2 did not come back",
+                        "  workload  trimmed: 1,500 deleted",
                         "  faults    2 kill",
                         "  skipped   power: needs disks",
                         "  pause     writing paused for 812 ms at most",
@@ -31,6 +32,7 @@ class VerifyViewTest {
         assertThat(Json.line(result("valid", Map.of(), List.of())))
                 .isEqualTo("{\"verdict\":\"valid\",\"seed\":42,\"seconds\":71.5,\"operations\":{\"acknowledged\":12000,"
                         + "\"retried\":3,\"succeeded\":20000,\"refused\":9,\"unknown\":7,\"read\":40000},"
+                        + "\"workloads\":{\"trimmed\":{\"deleted\":1500}},"
                         + "\"longestGapMs\":812.4,\"faults\":{\"kill\":2},\"timeline\":[{\"kind\":\"kill\","
                         + "\"fault\":\"kill -9 of node 2\",\"bit\":true,\"at\":3.5,\"lasted\":2.0,\"recovered\":4.25,"
                         + "\"problem\":\"\"}],\"skipped\":{\"power\":\"needs disks\"},\"replicas\":{\"compared\":3,"
@@ -44,6 +46,7 @@ class VerifyViewTest {
                 42,
                 71.5,
                 new VerifyResult.Counts(12_000, 3, 20_000, 9, 7, 40_000),
+                Map.of("trimmed", Map.of("deleted", 1_500L)),
                 812.4,
                 Map.of("kill", 2L),
                 List.of(new VerifyResult.FaultDone("kill", "kill -9 of node 2", true, 3.5, 2, 4.25, "")),

@@ -64,6 +64,27 @@ class NodeLogJudgeTest {
             java.io.IOException: No space left on device
             	at java.base/sun.nio.ch.FileDispatcherImpl.write0(Native Method)
             """),
+            entry(Explanation.DAMAGE_FOUND_BY_COMPACTION, """
+            2026-11-21T03:41:40.672Z ERROR [log-cleaner] i.r.b.s.CompactionScheduler: verify.compacted/1 cannot be compacted; \
+            will try again in 1 s
+            io.raftlog.log.disk.CorruptLogException: /n/00000000000000000000.log at byte 61: the batch at offset 7 has a wrong CRC
+            """),
+            entry(Explanation.COMPACTION_NOT_FORCED, """
+            2026-11-21T03:41:40.672Z ERROR [log-cleaner] i.r.b.s.CompactionScheduler: verify.compacted/1 cannot be compacted; \
+            will try again in 1 s
+            java.io.IOException: Input/output error
+            """),
+            entry(Explanation.COMPACTION_ON_A_FULL_DISK, """
+            2026-11-21T03:41:40.672Z ERROR [log-cleaner] i.r.b.s.CompactionScheduler: verify.compacted/1 cannot be compacted; \
+            will try again in 1 s
+            java.nio.file.FileSystemException: /n/00000000000000000000.log.cleaned: No space left on device
+            """),
+            entry(Explanation.GROUP_TIMER_NOT_COMMITTED, """
+            2026-11-21T03:41:31.635Z ERROR [raftlog-groups-0] o.a.k.c.c.r.CoordinatorTimerImpl: [consumer groups \
+            topic=consumer-groups partition=0] The write event Timeout(key=join-verify) for the timer join-verify failed due to \
+            CoordinatorWriteEvent(name=Timeout(key=join-verify)) timed out after 5000ms. Ignoring it.\s
+            org.apache.kafka.common.errors.TimeoutException: CoordinatorWriteEvent(name=Timeout(key=join-verify)) timed out after 5000ms
+            """),
             entry(Explanation.STOP_TOLD_AGAIN, """
             2026-11-21T03:51:21.716Z WARN  [main] i.r.broker.storage.HaltHistory: before this start, node 3 stopped itself at \
             2026-11-21T03:41:38.801793323Z: writing the Raft log failed: org.apache.ratis.server.raftlog.RaftLogIOException: Log \
@@ -88,7 +109,7 @@ class NodeLogJudgeTest {
             	at org.apache.ratis.server.impl.RaftServerImpl.lambda$assertLifeCycleState$7(RaftServerImpl.java:825)
             """),
             entry(Explanation.OFFSETS_AFTER_THEIR_TRANSACTION, """
-            2026-11-21T03:41:36.871Z ERROR [raftlog-groups-0] o.a.k.c.c.r.CoordinatorRuntime: consumer groupsFailed to write \
+            2026-11-21T03:41:36.871Z ERROR [raftlog-groups-0] o.a.k.c.c.r.CoordinatorRuntime: consumer groups: Failed to write \
             records to consumer-groups-0 due to an unexpected error: The producer attempted a transactional operation in an \
             invalid state..
             org.apache.kafka.common.errors.InvalidTxnStateException: The producer attempted a transactional operation in an \
@@ -108,7 +129,7 @@ class NodeLogJudgeTest {
             	at java.base/java.util.concurrent.CompletableFuture.reportGet(CompletableFuture.java:386)
             """),
             entry(Explanation.COORDINATOR_CLOSED_AT_WORK, """
-            2026-11-21T13:42:35.393Z ERROR [raftlog-groups-0] o.a.k.c.c.r.CoordinatorRuntime: consumer groupsExecution of \
+            2026-11-21T13:42:35.393Z ERROR [raftlog-groups-0] o.a.k.c.c.r.CoordinatorRuntime: consumer groups: Execution of \
             HighWatermarkUpdate failed due to EventProcessor is closed..
             java.util.concurrent.RejectedExecutionException: EventProcessor is closed.
             	at org.apache.kafka.coordinator.common.runtime.MultiThreadedEventProcessor$EventProcessorThread.drainEvents(MultiThreadedEventProcessor.java:165)
@@ -134,7 +155,7 @@ class NodeLogJudgeTest {
     @Test
     void aCoordinatorIsClosedAlsoWithABatchThatWasNotWritten() {
         LogRecord record = only("""
-            2026-11-22T12:16:46.978Z ERROR [raftlog-groups-0] o.a.k.c.c.r.CoordinatorRuntime: consumer groupsExecution of \
+            2026-11-22T12:16:46.978Z ERROR [raftlog-groups-0] o.a.k.c.c.r.CoordinatorRuntime: consumer groups: Execution of \
             FlushBatch failed due to EventProcessor is closed..
             java.util.concurrent.RejectedExecutionException: EventProcessor is closed.
             	at org.apache.kafka.coordinator.common.runtime.MultiThreadedEventProcessor$EventProcessorThread.drainEvents(MultiThreadedEventProcessor.java:165)
@@ -146,7 +167,7 @@ class NodeLogJudgeTest {
     @Test
     void aCoordinatorIsClosedAlsoWithNewsOfTopicsBeforeIt() {
         LogRecord record = only("""
-            2026-12-18T23:49:57.685Z ERROR [raftlog-groups-0] o.a.k.c.c.r.CoordinatorRuntime: consumer groupsExecution of \
+            2026-12-18T23:49:57.685Z ERROR [raftlog-groups-0] o.a.k.c.c.r.CoordinatorRuntime: consumer groups: Execution of \
             UpdateImage(tp=consumer-groups-0, version=3) failed due to EventProcessor is closed..
             java.util.concurrent.RejectedExecutionException: EventProcessor is closed.
             """);
@@ -184,6 +205,9 @@ class NodeLogJudgeTest {
                 Explanation.DISK_FILLED_UP,
                 Explanation.DAMAGE_FOUND_AT_START,
                 Explanation.MEMBERS_NOT_WRITTEN_TO_A_FULL_DISK,
+                Explanation.DAMAGE_FOUND_BY_COMPACTION,
+                Explanation.COMPACTION_NOT_FORCED,
+                Explanation.COMPACTION_ON_A_FULL_DISK,
                 Explanation.DAMAGE_FOUND_BY_READING);
     }
 

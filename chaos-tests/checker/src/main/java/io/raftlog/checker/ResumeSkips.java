@@ -1,0 +1,116 @@
+package io.raftlog.checker;
+
+import static io.raftlog.checker.Anomaly.RESUME_SKIP;
+
+import io.raftlog.checker.facts.Facts;
+import io.raftlog.checker.facts.PartitionFacts;
+import io.raftlog.history.Operation;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * {@code resume-skip}: a group that resumes from its committed offset went past a record that still existed and that it
+ * never got. Checks groups of one member whose commits name its position, and its {@code auto.offset.reset} in {@code
+ * x.reset}. n log n.
+ *
+ * <p>The log start only grows, so the first {@code begin} after a commit shows what may have been deleted when the member
+ * took that position. Those records may be skipped. With {@code latest} all records may be skipped, but only if the
+ * group had no committed offset, or if that was below the log start. A commit that no {@code begin} follows is not
+ * checked.
+ */
+final class ResumeSkips implements Detector {
+    private static final long NO_OFFSET = -1;
+
+    @Override
+    public Stream<Finding> find(Facts facts, Settings settings) {
+        Map<GroupPartition, List<Commit>> commits = new TreeMap<>(Commit.all(facts));
+        commits.values().removeIf(all -> all.get(0).operation().text("reset").isEmpty());
+        Map<GroupPartition, Set<Long>> delivered = delivered(facts, commits.keySet());
+        Map<String, NavigableMap<Long, Long>> starts = starts(facts);
+        var findings = new ArrayList<Finding>();
+        commits.forEach((place, ofPlace) -> facts.partition(place.key())
+                .ifPresent(partition -> findings.addAll(skips(
+                        place,
+                        partition,
+                        ofPlace,
+                        delivered.getOrDefault(place, Set.of()),
+                        starts.getOrDefault(place.key(), new TreeMap<>())))));
+        return findings.stream();
+    }
+
+    private static List<Finding> skips(
+            GroupPartition place,
+            PartitionFacts partition,
+            List<Commit> commits,
+            Set<Long> delivered,
+            NavigableMap<Long, Long> starts) {
+        var findings = new ArrayList<Finding>();
+        long committed = NO_OFFSET;
+        int next = 0;
+        for (Commit commit : commits) {
+            Operation operation = commit.operation();
+            Map.Entry<Long, Long> start = starts.higherEntry(operation.begin());
+            if (start == null) {
+                break;
+            }
+            boolean mayJump = operation.text("reset").orElse("").equals("latest") && committed < start.getValue();
+            var skipped = new ArrayList<Long>();
+            for (; next < partition.order().size() && partition.order().offset(next) < commit.offset(); next++) {
+                long offset = partition.order().offset(next);
+                if (!mayJump && offset >= start.getValue() && !delivered.contains(offset)) {
+                    skipped.add(offset);
+                }
+            }
+            if (!skipped.isEmpty()) {
+                String what = "went on to %d and never got %d records from %d on, although the log began at %d"
+                        .formatted(commit.offset(), skipped.size(), skipped.get(0), start.getValue());
+                findings.add(Finding.of(RESUME_SKIP, place.toString(), what, operation.last()));
+            }
+            if (operation.isOk()) {
+                committed = Math.max(committed, commit.offset());
+            }
+        }
+        return findings;
+    }
+
+    private static Map<GroupPartition, Set<Long>> delivered(Facts facts, Set<GroupPartition> checked) {
+        Map<GroupPartition, Set<Long>> delivered = new HashMap<>();
+        checked.forEach(place -> delivered.put(place, new HashSet<>()));
+        for (Operation poll : facts.operations("poll")) {
+            poll.polls()
+                    .forEach(polled -> polled.forEach((key, reads) -> {
+                        Set<Long> offsets =
+                                delivered.get(new GroupPartition(poll.text("g").orElse(""), key));
+                        if (offsets != null) {
+                            reads.forEach(read -> offsets.add(read.offset()));
+                        }
+                    }));
+        }
+        return delivered;
+    }
+
+    /** By partition and by the time at which a {@code begin} began: the highest log start answered until then. */
+    private static Map<String, NavigableMap<Long, Long>> starts(Facts facts) {
+        Map<String, NavigableMap<Long, Long>> starts = new HashMap<>();
+        Map<String, Long> highest = new HashMap<>();
+        for (Operation begin : facts.operations("begin")) {
+            for (Map.Entry<String, OptionalLong> answer : begin.offsets().entrySet()) {
+                if (begin.isOk() && answer.getValue().isPresent()) {
+                    long start =
+                            highest.merge(answer.getKey(), answer.getValue().getAsLong(), Math::max);
+                    starts.computeIfAbsent(answer.getKey(), key -> new TreeMap<>())
+                            .put(begin.begin(), start);
+                }
+            }
+        }
+        return starts;
+    }
+}

@@ -1,0 +1,45 @@
+package io.raftlog.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.Map;
+
+/** The Connect worker of {@code docs/kafka.md}, with exactly-once support for sources. One runs at a time. */
+final class ConnectWorker {
+    private static final String LISTENER = "http://127.0.0.1:22741";
+
+    private ConnectWorker() {}
+
+    /** Writes the worker's settings into the folder, and returns the argument for {@code ConnectDistributed}. */
+    static String settings(String servers, Path folder) throws IOException {
+        Map<String, String> settings = Page.settings("config.storage.topic");
+        settings.put("bootstrap.servers", servers);
+        settings.put("listeners", LISTENER);
+        settings.put("exactly.once.source.support", "enabled");
+        // Do not look through all of the class path for connectors.
+        settings.put("plugin.discovery", "service_load");
+        return Application.writeSettings(folder.resolve("worker.properties"), settings);
+    }
+
+    /** Waits for the worker, and creates the connector that the JSON describes. */
+    static void create(String connector) {
+        HttpRequest request = HttpRequest.newBuilder(URI.create(LISTENER + "/connectors"))
+                .header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString(connector))
+                .build();
+        await().atMost(KafkaClients.DEADLINE)
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .untilAsserted(() -> {
+                    HttpResponse<String> answer =
+                            HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
+                    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(201);
+                });
+    }
+}

@@ -1,0 +1,138 @@
+package io.raftlog.kafka;
+
+import static org.awaitility.Awaitility.await;
+
+import io.raftlog.common.JavaProgram;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.concurrent.ThreadLocalRandom;
+import kafka.Kafka;
+import kafka.tools.StorageTool;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * A real Kafka in a process of its own: node 1, broker and controller, on the loopback interface. Its output is in
+ * {@code kafka.log} in its directory.
+ *
+ * <p>Confined to one thread.
+ */
+public final class KafkaBroker implements AutoCloseable {
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
+
+    private final Path directory;
+    private final int port;
+    private Process process;
+
+    /**
+     * Returns when the broker accepts connections.
+     *
+     * @param directory an empty one, for the data
+     * @param overrides settings of the broker
+     */
+    public KafkaBroker(Path directory, Map<String, String> overrides) throws IOException {
+        this.directory = Files.createDirectories(directory);
+        List<Integer> ports = freePorts(2);
+        this.port = ports.get(0);
+        String controller = "127.0.0.1:" + ports.get(1);
+        var config = new Properties();
+        config.put("process.roles", "broker,controller");
+        config.put("node.id", "1");
+        config.put("listeners", "PLAINTEXT://" + address() + ",CONTROLLER://" + controller);
+        config.put("controller.listener.names", "CONTROLLER");
+        config.put("controller.quorum.voters", "1@" + controller);
+        config.put("log.dirs", directory.resolve("data").toString());
+        config.put("group.initial.rebalance.delay.ms", "0");
+        config.put("controller.quorum.append.linger.ms", "0");
+        config.put("log.cleaner.dedupe.buffer.size", String.valueOf(8 << 20));
+        for (String topic : List.of("offsets.topic", "transaction.state.log", "share.coordinator.state.topic")) {
+            config.put(topic + ".replication.factor", "1");
+            config.put(topic + ".num.partitions", "1");
+        }
+        config.put("transaction.state.log.min.isr", "1");
+        config.put("share.coordinator.state.topic.min.isr", "1");
+        config.putAll(overrides);
+        try (Writer writer = Files.newBufferedWriter(directory.resolve("server.properties"))) {
+            config.store(writer, null);
+        }
+        start();
+    }
+
+    /** The broker's process. It formats the storage first, which saves the start of a second JVM. */
+    public static void main(String[] arguments) {
+        Path config = Path.of(arguments[0]);
+        if (!Files.exists(config.resolveSibling("data"))) {
+            String clusterId = "--cluster-id=" + Uuid.randomUuid();
+            StorageTool.execute(new String[] {"format", clusterId, "--config", config.toString()}, System.out);
+        }
+        // A test that is killed must not leave a broker behind.
+        ProcessHandle.current()
+                .parent()
+                .ifPresent(
+                        test -> test.onExit().thenRun(() -> Runtime.getRuntime().halt(1)));
+        Kafka.main(arguments);
+    }
+
+    /** Below the ephemeral range, so that no outgoing connection takes a port during a restart. */
+    private static List<Integer> freePorts(int count) {
+        List<Integer> ports = new ArrayList<>();
+        for (int next = ThreadLocalRandom.current().nextInt(26_000, 30_000); ports.size() < count; next++) {
+            try (var socket = new ServerSocket(next, 1, InetAddress.getLoopbackAddress())) {
+                ports.add(socket.getLocalPort());
+            } catch (IOException inUse) {
+                // The next port may be free.
+            }
+        }
+        return ports;
+    }
+
+    /** For {@code bootstrap.servers}. */
+    public String address() {
+        return "127.0.0.1:" + port;
+    }
+
+    /** A controlled shutdown and a start with the same data and ports. */
+    public void restart() {
+        process.destroy();
+        await().atMost(START_TIMEOUT).until(() -> !process.isAlive());
+        start();
+    }
+
+    private void start() {
+        Path log = directory.resolve("kafka.log");
+        ProcessBuilder program = JavaProgram.withHeap(
+                        "1g",
+                        KafkaBroker.class,
+                        directory.resolve("server.properties").toString())
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+        try {
+            process = program.start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        await().atMost(START_TIMEOUT)
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> {
+                    if (!process.isAlive()) {
+                        throw new IllegalStateException("Kafka has exited:\n" + Files.readString(log));
+                    }
+                    new Socket(InetAddress.getLoopbackAddress(), port).close();
+                    return true;
+                });
+    }
+
+    @Override
+    public void close() {
+        process.destroyForcibly().onExit().join();
+    }
+}

@@ -1,0 +1,60 @@
+package io.raftlog.kafka;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.Writer;
+
+/**
+ * A temporary PostgreSQL server with logical replication, and a {@code psql} session on it. Debian's {@code pg_virtualenv}
+ * removes the server when the session ends, which it also does if this JVM is killed.
+ *
+ * <p>For one thread at a time.
+ */
+final class Postgres implements AutoCloseable {
+    private static final String DONE = "done ";
+
+    private final Process session;
+    private final Writer statements;
+    private final BufferedReader answers;
+
+    Postgres() throws IOException {
+        session = new ProcessBuilder(
+                        "env", "pg_virtualenv", "-t", "-o", "wal_level=logical", "psql", "-X", "-v", "ON_ERROR_STOP=1")
+                .redirectErrorStream(true)
+                .start();
+        statements = session.outputWriter(UTF_8);
+        answers = session.inputReader(UTF_8);
+    }
+
+    /** One of libpq's environment variables, such as {@code PGPORT}. */
+    String variable(String name) throws IOException {
+        return send("\\echo '" + DONE + "'`echo $" + name + "`");
+    }
+
+    /** Returns when the statement is committed. */
+    void execute(String statement) throws IOException {
+        send(statement + ";\n\\echo '" + DONE + "'");
+    }
+
+    /** Returns the rest of the line that begins with {@link #DONE}. */
+    private String send(String input) throws IOException {
+        statements.write(input + "\n");
+        statements.flush();
+        StringBuilder printed = new StringBuilder();
+        for (String line = answers.readLine(); line != null; line = answers.readLine()) {
+            if (line.startsWith(DONE)) {
+                return line.substring(DONE.length());
+            }
+            printed.append(line).append('\n');
+        }
+        throw new IOException("psql has ended:\n" + printed + Programs.INSTALL_ADVICE);
+    }
+
+    @Override
+    public void close() throws IOException, InterruptedException {
+        statements.close();
+        session.waitFor();
+    }
+}

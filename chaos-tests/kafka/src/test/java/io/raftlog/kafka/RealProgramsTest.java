@@ -1,0 +1,210 @@
+package io.raftlog.kafka;
+
+import static java.util.stream.Collectors.toMap;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.common.JavaProgram;
+import io.raftlog.junit.ClusterControl;
+import io.raftlog.junit.RaftlogCluster;
+import io.raftlog.tier.LongRunning;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.connect.cli.ConnectDistributed;
+import org.apache.kafka.connect.mirror.MirrorMaker;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Programs written for Kafka keep their own promises while nodes are killed. {@code docs/kafka.md} lists them. */
+@LongRunning("hundreds of megabytes of programs, and about a minute for each")
+@RaftlogCluster(nodes = 4)
+class RealProgramsTest {
+    /** The settings {@code topic.creation.*} are the example in Debezium's manual. The value is the new row's id. */
+    private static final String DEBEZIUM = """
+            {"name": "shop", "config": {
+              "connector.class": "io.debezium.connector.postgresql.PostgresConnector",
+              "plugin.name": "pgoutput", "topic.prefix": "shop", "exactly.once.support": "required",
+              "database.hostname": "127.0.0.1", "database.port": "%s", "database.dbname": "postgres",
+              "database.user": "%s", "database.password": "%s",
+              "topic.creation.default.replication.factor": 3,
+              "topic.creation.default.partitions": 10,
+              "topic.creation.default.cleanup.policy": "compact",
+              "topic.creation.default.compression.type": "lz4",
+              "transforms": "row,id",
+              "transforms.row.type": "io.debezium.transforms.ExtractNewRecordState",
+              "transforms.id.type": "org.apache.kafka.connect.transforms.ExtractField$Value",
+              "transforms.id.field": "id"}}
+            """;
+
+    @TempDir
+    Path folder;
+
+    private ClusterControl cluster;
+    private KafkaClients raftlog;
+    private KafkaProducer<String, String> producer;
+
+    @BeforeEach
+    void connect(ClusterControl cluster) {
+        this.cluster = cluster;
+        raftlog = new KafkaClients(cluster.kafkaServers());
+        producer = raftlog.producer();
+    }
+
+    @AfterEach
+    void disconnect() {
+        producer.close();
+    }
+
+    @Test
+    void flinkCopiesExactlyOnceWithTheDefaultsOfItsSink() throws Exception {
+        create(raftlog, topic("input"), topic("output"));
+
+        try (Application flink = Programs.java("flink", "io.raftlog.programs.FlinkCopy", raftlog.servers())) {
+            new CopyThroughKills(cluster, input(producer), flink, "output").assertExactlyOnce();
+        }
+    }
+
+    @Test
+    void sparkCopiesAtLeastOnce() throws Exception {
+        create(raftlog, topic("input"), topic("output"));
+
+        try (Application spark =
+                Programs.java("spark", "io.raftlog.programs.SparkCopy", raftlog.servers(), folder.toString())) {
+            new CopyThroughKills(cluster, input(producer), spark, "output").assertAtLeastOnce();
+        }
+    }
+
+    @Test
+    void saramaCopiesAtLeastOnceUncompressedAndWithGzipAndSnappy() throws Exception {
+        create(raftlog, topic("input"), topic("output"));
+
+        try (Application sarama = Programs.sarama(folder, raftlog.servers())) {
+            new CopyThroughKills(cluster, input(producer), sarama, "output").assertAtLeastOnce();
+        }
+    }
+
+    @Test
+    void springDeclaresItsTopicsAndCopiesExactlyOnce() throws Exception {
+        try (Application spring = Programs.java("spring", "io.raftlog.programs.SpringCopy", raftlog.servers())) {
+            CopyThroughKills.awaitTopic(raftlog, spring, "input");
+            new CopyThroughKills(cluster, input(producer), spring, "output").assertExactlyOnce();
+        }
+
+        assertThat(settings(raftlog, "compacted")).containsEntry("cleanup.policy", "compact");
+        assertThat(settings(raftlog, "input")).containsEntry("compression.type", "zstd");
+        // The cluster adds a third replica to the two that are assigned.
+        assertThat(partitions(raftlog, "output"))
+                .map(partition ->
+                        partition.replicas().stream().map(Node::id).limit(2).toList())
+                .containsExactly(List.of(3, 2), List.of(4, 3), List.of(1, 4));
+    }
+
+    @Test
+    void debeziumCreatesItsTopicAndCapturesEachInsertExactlyOnce() throws Exception {
+        String topic = "shop.public.orders";
+        String workerSettings = ConnectWorker.settings(raftlog.servers(), folder);
+
+        try (Postgres database = new Postgres();
+                Application worker = Programs.java("debezium", ConnectDistributed.class.getName(), workerSettings)) {
+            database.execute("create table orders (id integer primary key)");
+            ConnectWorker.create(DEBEZIUM.formatted(
+                    database.variable("PGPORT"), database.variable("PGUSER"), database.variable("PGPASSWORD")));
+            CopyThroughKills.Input orders = id -> database.execute("insert into orders values (" + id + ")");
+            new CopyThroughKills(cluster, orders, worker, topic).assertExactlyOnce();
+        }
+
+        assertThat(partitions(raftlog, topic)).hasSize(10);
+        assertThat(settings(raftlog, topic))
+                .containsEntry("cleanup.policy", "compact")
+                .containsEntry("compression.type", "lz4");
+    }
+
+    @Test
+    void mirrorMakerCopiesFromKafkaAtLeastOnceAndKeepsTheSettingsOfTheTopic() throws Exception {
+        Map<String, String> chosen = Map.of(
+                "cleanup.policy", "compact",
+                "retention.ms", "-1",
+                "compression.type", "lz4",
+                "max.message.bytes", "10485760");
+
+        try (KafkaBroker broker = new KafkaBroker(folder.resolve("kafka"), Map.of())) {
+            KafkaClients kafka = new KafkaClients(broker.address());
+            create(kafka, topic("input").configs(chosen));
+            try (KafkaProducer<String, String> source = kafka.producer();
+                    Application mirror = new Application(
+                            "mirror-maker", JavaProgram.withHeap("1g", MirrorMaker.class, mirrorSettings(kafka)))) {
+                new CopyThroughKills(cluster, input(source), mirror, "old.input").assertAtLeastOnce();
+            }
+
+            assertThat(partitions(raftlog, "old.input")).hasSameSizeAs(partitions(kafka, "input"));
+            assertThat(settings(raftlog, "old.input"))
+                    .isEqualTo(settings(kafka, "input"))
+                    .isEqualTo(chosen);
+        }
+    }
+
+    private String mirrorSettings(KafkaClients kafka) throws Exception {
+        Map<String, String> settings = Page.settings("clusters");
+        settings.put("old.bootstrap.servers", kafka.servers());
+        settings.put("new.bootstrap.servers", raftlog.servers());
+        // MirrorMaker and each of its two workers would otherwise scan the tests' whole class path for plug-ins.
+        List.of("", "old.", "new.").forEach(prefix -> settings.put(prefix + "plugin.discovery", "service_load"));
+        // Kafka has one broker here.
+        for (String topic : List.of(
+                "old.config.storage",
+                "old.offset.storage",
+                "old.status.storage",
+                "offset-syncs.topic",
+                "new->old.heartbeats.topic")) {
+            settings.put(topic + ".replication.factor", "1");
+        }
+        return Application.writeSettings(folder.resolve("mirror.properties"), settings);
+    }
+
+    /** Each number is its own key, so compaction removes none, and topics of equal size put it into the same partition. */
+    private static CopyThroughKills.Input input(KafkaProducer<String, String> producer) {
+        return number -> producer.send(new ProducerRecord<>("input", "" + number, "" + number))
+                .get();
+    }
+
+    private static NewTopic topic(String name) {
+        return new NewTopic(name, Optional.of(3), Optional.empty());
+    }
+
+    private static void create(KafkaClients clients, NewTopic... topics) throws Exception {
+        try (Admin admin = clients.admin()) {
+            admin.createTopics(List.of(topics)).all().get();
+        }
+    }
+
+    private static List<TopicPartitionInfo> partitions(KafkaClients clients, String topic) throws Exception {
+        try (Admin admin = clients.admin()) {
+            return admin.describeTopics(List.of(topic))
+                    .allTopicNames()
+                    .get()
+                    .get(topic)
+                    .partitions();
+        }
+    }
+
+    /** The settings that the topic has of its own, without defaults. */
+    private static Map<String, String> settings(KafkaClients clients, String topic) throws Exception {
+        ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+        try (Admin admin = clients.admin()) {
+            return admin.describeConfigs(List.of(resource)).all().get().get(resource).entries().stream()
+                    .filter(entry -> entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG)
+                    .collect(toMap(ConfigEntry::name, ConfigEntry::value));
+        }
+    }
+}

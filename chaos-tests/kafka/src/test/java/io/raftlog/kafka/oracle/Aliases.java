@@ -1,0 +1,108 @@
+package io.raftlog.kafka.oracle;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Replaces what each broker chooses for itself, so that two runs can be compared. An id is named after the exchange in
+ * which it first appeared, so a wrong id later on still differs. Values that mean "none" stay as they are.
+ *
+ * <p>One for each session. Confined to one thread.
+ */
+final class Aliases {
+    /** The kind of id, by the name of the field. */
+    private static final Map<String, String> IDS = Map.ofEntries(
+            Map.entry("topicId", "topic"),
+            Map.entry("clusterId", "cluster"),
+            Map.entry("producerId", "producer"),
+            Map.entry("ongoingTxnProducerId", "producer"),
+            Map.entry("memberId", "member"),
+            Map.entry("leader", "member"),
+            Map.entry("sessionId", "session"),
+            Map.entry("leaderEpoch", "epoch"),
+            Map.entry("currentLeaderEpoch", "epoch"),
+            Map.entry("lastFetchedEpoch", "epoch"),
+            Map.entry("partitionLeaderEpoch", "epoch"));
+
+    private static final Pattern TIME = Pattern.compile("(?i).*(timestamp|timeMs)");
+    private static final Pattern OF_A_RUN = Pattern.compile("(?s)run\\d+-.*");
+    private static final Set<String> NAMES =
+            Set.of("name", "topic", "topicName", "groupId", "transactionalId", "resourceName");
+
+    private final String prefix;
+    private final String address;
+    private final long startMs;
+    private final long endMs;
+    private final Map<String, String> aliases = new HashMap<>();
+    private final Map<String, Integer> uses = new HashMap<>();
+
+    /** A time from {@code startMs} to {@code endMs}, both inclusive, counts as a reading of the broker's clock. */
+    Aliases(String prefix, String address, long startMs, long endMs) {
+        this.prefix = prefix;
+        this.address = address;
+        this.startMs = startMs;
+        this.endMs = endMs;
+    }
+
+    /** The tree with aliases, with the names of errors, and without what other runs have left behind. */
+    Object apply(Map<String, Object> tree, int exchange) {
+        return node("", tree, Map.of(), exchange);
+    }
+
+    private Object node(String field, Object value, Map<?, ?> parent, int exchange) {
+        if (value instanceof Map<?, ?> fields) {
+            if (fields.get("name") instanceof String name
+                    && Topic.isInternal(name)
+                    && fields.containsKey("isInternal")) {
+                return fields; // Only Kafka has these topics, so they must not use up aliases.
+            }
+            Map<Object, Object> aliased = new LinkedHashMap<>();
+            fields.forEach((name, each) -> aliased.put(name, node((String) name, each, fields, exchange)));
+            return aliased;
+        } else if (value instanceof List<?> elements) {
+            List<Object> aliased = new ArrayList<>();
+            elements.stream()
+                    .filter(element -> !isOfAnotherRun(element))
+                    .forEach(element -> aliased.add(node(field, element, parent, exchange)));
+            return aliased;
+        } else if (value instanceof Short code && field.matches("errorCode|.*ErrorCode")) {
+            return Errors.forCode(code).name();
+        } else if (value instanceof Long time && TIME.matcher(field).matches() && time >= startMs && time <= endMs) {
+            return "now";
+        } else if (field.equals("port") && address.endsWith(":" + value)) {
+            return "port";
+        } else if (field.equals("epoch") && parent.containsKey("endOffset")) {
+            return node("leaderEpoch", value, parent, exchange);
+        } else if (IDS.containsKey(field) && !meansNone(field, value)) {
+            // Several topics may appear at once, in any order.
+            Object name = field.equals("topicId") ? parent.get("name") : null;
+            String alias = IDS.get(field) + (name == null ? "" : ":" + name) + "@" + exchange;
+            return aliases.computeIfAbsent(
+                    IDS.get(field) + " " + value, unused -> alias + "'".repeat(uses.merge(alias, 1, Integer::sum) - 1));
+        }
+        return value;
+    }
+
+    private static boolean meansNone(String field, Object id) {
+        if (id instanceof Number number) {
+            return field.equals("sessionId") ? number.intValue() == 0 : number.longValue() < 0;
+        }
+        return id == null || id.equals("") || id.equals(Uuid.ZERO_UUID);
+    }
+
+    private boolean isOfAnotherRun(Object element) {
+        return element instanceof Map<?, ?> fields
+                && NAMES.stream()
+                        .anyMatch(field -> fields.get(field) instanceof String name
+                                && OF_A_RUN.matcher(name).matches()
+                                && !name.startsWith(prefix));
+    }
+}

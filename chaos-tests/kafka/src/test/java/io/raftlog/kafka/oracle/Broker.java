@@ -1,0 +1,250 @@
+package io.raftlog.kafka.oracle;
+
+import io.raftlog.kafka.KafkaBroker;
+import io.raftlog.tools.cluster.LocalCluster;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.ListGroupsResponseData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
+import org.apache.kafka.common.message.ListTransactionsResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.awaitility.Awaitility;
+
+/**
+ * One side of the comparison. Both brokers finish some work after they have responded. This class waits for that work,
+ * with requests that are not compared, so that no scenario depends on a race.
+ *
+ * <p>Confined to one thread at a time.
+ */
+abstract class Broker implements AutoCloseable {
+    private static final int TIMEOUT_MS = (int) Connection.TIMEOUT.toMillis();
+    private static final byte TOPIC_RESOURCE = 2;
+
+    /** Named like something of another scenario, so that it is left out of listings. */
+    private static final String OWN_NAME = Session.prefix(0) + "oracle";
+
+    final String address;
+    private final Connection control;
+
+    private Broker(String address) {
+        this.address = address;
+        this.control = new Connection(address, call -> {});
+    }
+
+    static Broker kafka(Path directory) throws IOException {
+        var kafka = new KafkaBroker(
+                directory,
+                Map.ofEntries(
+                        Map.entry("transaction.max.timeout.ms", "3600000"),
+                        // Retention must not run at a moment that the scenario has not chosen.
+                        Map.entry("offsets.retention.check.interval.ms", "86400000"),
+                        Map.entry("log.retention.check.interval.ms", "86400000"),
+                        Map.entry("log.initial.task.delay.ms", "86400000")));
+        return new Broker(kafka.address()) {
+            private long barriers;
+
+            @Override
+            void restartProcess() {
+                kafka.restart();
+            }
+
+            /**
+             * Kafka's controller responds before the broker has applied the change. The broker shows a change before
+             * it has acted on it, so only a second barrier proves that all before the first is done.
+             */
+            @Override
+            void awaitMetadata() {
+                barrier(++barriers);
+                barrier(++barriers);
+            }
+
+            @Override
+            public void close() {
+                kafka.close();
+            }
+        };
+    }
+
+    static Broker raftlog(Path directory) {
+        var cluster = LocalCluster.create(
+                directory,
+                LocalCluster.Layout.DEFAULT
+                        .withNodes(1)
+                        .withFirstPort(25_000 + (int) (ProcessHandle.current().pid() % 90) * 10)
+                        .withConfig(Map.ofEntries(
+                                Map.entry("default.partitions", "1"),
+                                Map.entry("group.initial.rebalance.delay.ms", "0"))));
+        cluster.start(Duration.ofMinutes(3), ready -> {});
+        return new Broker(cluster.kafkaServers()) {
+            @Override
+            void restartProcess() {
+                cluster.restart(1, Duration.ofMinutes(3), ready -> {});
+            }
+
+            /** A node has applied a change when it responds, and the comparison holds it to that. */
+            @Override
+            void awaitMetadata() {}
+
+            @Override
+            public void close() {
+                cluster.end();
+            }
+        };
+    }
+
+    abstract void restartProcess();
+
+    /** Returns when the broker has acted on all changes of the metadata that it has acknowledged. */
+    abstract void awaitMetadata();
+
+    @Override
+    public abstract void close();
+
+    /** Sends a request that is not compared. */
+    @SuppressWarnings("TypeParameterUnusedInFormals") // See Connection.send.
+    <R extends ApiMessage> R send(ApiMessage request, int version) {
+        Connection.Call<R> call = control.queue(request, version);
+        if (call.failure() != null) {
+            throw new IllegalStateException(address + ", " + call.header.apiKey() + ": " + call.failure());
+        }
+        return call.get();
+    }
+
+    static void await(String what, Callable<Boolean> condition) {
+        Awaitility.await(what)
+                .pollInSameThread()
+                .dontCatchUncaughtExceptions()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(5))
+                .atMost(Connection.TIMEOUT)
+                .until(condition);
+    }
+
+    /** Returns when all partitions are served and both coordinators are loaded. */
+    void awaitReady() {
+        control.close();
+        await("the broker", () -> control.queue(new MetadataRequestData(), 1).failure() == null);
+        var create = new CreateTopicsRequestData().setTimeoutMs(TIMEOUT_MS);
+        create.topics()
+                .add(new CreatableTopic().setName(OWN_NAME).setNumPartitions(1).setReplicationFactor((short) 1));
+        await("a topic", () -> {
+            send(create, 7);
+            return topics().stream().anyMatch(topic -> topic.name().equals(OWN_NAME));
+        });
+        for (byte keyType = 0; keyType <= 1; keyType++) {
+            var find = new FindCoordinatorRequestData().setKey(OWN_NAME).setKeyType(keyType);
+            await(
+                    "a coordinator",
+                    () -> this.<FindCoordinatorResponseData>send(find, 3).errorCode() == 0);
+        }
+        awaitMetadata();
+        await("leaders", () -> topics().stream().allMatch(this::isServed));
+        await(
+                "groups",
+                () -> this.<ListGroupsResponseData>send(new ListGroupsRequestData(), 0)
+                                .errorCode()
+                        == 0);
+        // Only a new producer makes Kafka reserve a block of ids.
+        for (String id : Arrays.asList(OWN_NAME, null)) {
+            var init = new InitProducerIdRequestData().setTransactionalId(id).setTransactionTimeoutMs(TIMEOUT_MS);
+            await(
+                    "producer ids",
+                    () -> this.<InitProducerIdResponseData>send(init, 4).errorCode() == 0);
+        }
+    }
+
+    private boolean isServed(MetadataResponseTopic topic) {
+        var asked = new ListOffsetsTopic().setName(topic.name());
+        topic.partitions()
+                .forEach(partition -> asked.partitions()
+                        .add(new ListOffsetsPartition()
+                                .setPartitionIndex(partition.partitionIndex())
+                                .setTimestamp(-1)));
+        ListOffsetsResponseData offsets =
+                send(new ListOffsetsRequestData().setReplicaId(-1).setTopics(List.of(asked)), 7);
+        return offsets.topics().stream()
+                .flatMap(each -> each.partitions().stream())
+                .allMatch(partition -> partition.errorCode() == 0);
+    }
+
+    /** Waits for what the broker does after its response to this request. */
+    void awaitEffects(ApiMessage request) {
+        ApiKeys api = ApiKeys.forId(request.apiKey());
+        if (api == ApiKeys.END_TXN || api == ApiKeys.INIT_PRODUCER_ID || api == ApiKeys.WRITE_TXN_MARKERS) {
+            var ending = new ListTransactionsRequestData()
+                    .setStateFilters(List.of("PrepareCommit", "PrepareAbort", "PrepareEpochFence"));
+            await(
+                    "markers",
+                    () -> this.<ListTransactionsResponseData>send(ending, 0)
+                            .transactionStates()
+                            .isEmpty());
+        } else if (api.forwardable) {
+            awaitMetadata();
+        }
+    }
+
+    /** Changes a setting, and waits until the broker shows it. */
+    void barrier(long number) {
+        var setting = new AlterableConfig().setName("flush.ms").setValue(String.valueOf(number));
+        var resource =
+                new AlterConfigsResource().setResourceType(TOPIC_RESOURCE).setResourceName(OWN_NAME);
+        resource.configs().add(setting);
+        var alter = new IncrementalAlterConfigsRequestData();
+        alter.resources().add(resource);
+        send(alter, 1);
+        var describe = new DescribeConfigsRequestData()
+                .setResources(List.of(new DescribeConfigsResource()
+                        .setResourceType(TOPIC_RESOURCE)
+                        .setResourceName(OWN_NAME)
+                        .setConfigurationKeys(List.of(setting.name()))));
+        await(
+                "a barrier",
+                () -> this.<DescribeConfigsResponseData>send(describe, 4).results().stream()
+                        .flatMap(result -> result.configs().stream())
+                        .anyMatch(shown -> setting.value().equals(shown.value())));
+    }
+
+    List<MetadataResponseTopic> topics() {
+        var all = new MetadataRequestData().setTopics(null).setAllowAutoTopicCreation(false);
+        return List.copyOf(this.<MetadataResponseData>send(all, 12).topics());
+    }
+
+    /** Deletes the topics of scenarios. */
+    void deleteTopics() {
+        List<String> names = topics().stream()
+                .filter(topic -> !topic.isInternal() && !topic.name().equals(OWN_NAME))
+                .map(MetadataResponseTopic::name)
+                .toList();
+        if (!names.isEmpty()) {
+            send(new DeleteTopicsRequestData().setTopicNames(names).setTimeoutMs(TIMEOUT_MS), 5);
+            awaitMetadata();
+        }
+    }
+}

@@ -1,0 +1,32 @@
+package io.raftlog.kafka.oracle;
+
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/**
+ * A request and its response, as trees with {@link Aliases}.
+ *
+ * @param response a text such as {@code connection closed} if there was none
+ */
+record Exchange(ApiKeys api, short version, Object request, Object response) {
+    static Exchange of(Connection.Call<?> call, Aliases aliases, int number) {
+        short version = call.header.apiVersion();
+        Object request = aliases.apply(Messages.tree(call.request, version), number);
+        Object response =
+                call.failure() == null ? aliases.apply(Messages.tree(call.get(), version), number) : call.failure();
+        return new Exchange(call.header.apiKey(), version, request, response);
+    }
+
+    /** Such as {@code Fetch v12}. */
+    String kind() {
+        return kind(api, version);
+    }
+
+    static String kind(ApiKeys api, int version) {
+        return api.name + " v" + version;
+    }
+
+    /** Such as <code>ListGroups v4 {statesFilter=[Empty]}</code>. */
+    String printRequest() {
+        return kind() + " " + request;
+    }
+}

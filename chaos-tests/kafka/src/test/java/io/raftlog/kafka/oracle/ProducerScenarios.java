@@ -1,0 +1,354 @@
+package io.raftlog.kafka.oracle;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopicCollection;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTransaction;
+import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.DescribeProducersRequestData.TopicRequest;
+import org.apache.kafka.common.message.DescribeProducersResponseData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.EndTxnRequestData;
+import org.apache.kafka.common.message.EndTxnResponseData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarker;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarkerTopic;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+
+/** An idempotent or transactional producer that keeps to the protocol most of the time. */
+final class ProducerScenarios {
+    private static final int TIMEOUT_MS = 600_000;
+    private static final long UNKNOWN_PRODUCER = 1L << 40;
+    private static final int PARTITIONS = 2;
+
+    private record Sent(int partition, MemoryRecords records) {}
+
+    private final Session s;
+    private final String topic;
+    /** Null for an idempotent producer. */
+    private final String transactionalId;
+    /** Whether it speaks the second version of the transaction protocol (KIP-890). */
+    private final boolean second;
+
+    private final List<Sent> sent = new ArrayList<>();
+    private long id = -1;
+    private short epoch = -1;
+    private int[] sequences = new int[PARTITIONS];
+
+    private ProducerScenarios(Session s, String transactionalId, boolean second) {
+        this.s = s;
+        this.topic = s.createTopic("t", PARTITIONS, Map.of());
+        this.transactionalId = transactionalId;
+        this.second = second;
+        var describe = new DescribeProducersRequestData()
+                .setTopics(List.of(new TopicRequest().setName(topic).setPartitionIndexes(List.of(0, 1))));
+        s.<DescribeProducersResponseData>sendWhen(
+                describe,
+                0,
+                response -> response.topics().get(0).partitions().stream()
+                        .allMatch(partition -> partition.errorCode() == 0));
+        init(new InitProducerIdRequestData().setTransactionalId(transactionalId).setTransactionTimeoutMs(TIMEOUT_MS));
+    }
+
+    static void idempotence(Session s) {
+        var producer = new ProducerScenarios(s, null, s.oneIn(2));
+        for (int step = s.between(4, 14); step > 0; step--) {
+            switch (s.between(0, 9)) {
+                case 0 -> producer.describeProducers();
+                case 1 -> producer.goOnAs(producer.id, producer.epoch + 1);
+                case 2, 3 -> producer.retry();
+                default -> producer.produce(s.between(0, PARTITIONS - 1));
+            }
+        }
+        producer.describeProducers();
+    }
+
+    static void firstProtocol(Session s) {
+        new ProducerScenarios(s, s.name("txn"), false).transactions();
+    }
+
+    static void secondProtocol(Session s) {
+        new ProducerScenarios(s, s.name("txn"), true).transactions();
+    }
+
+    /** A producer of any kind goes on after a restart, in the middle of its transaction if it has one. */
+    static void afterRestart(Session s) {
+        var producer = new ProducerScenarios(s, s.oneIn(4) ? null : s.name("txn"), s.oneIn(2));
+        boolean transactional = producer.transactionalId != null;
+        if (transactional && !producer.second) {
+            producer.addPartitions(List.of(0, 1));
+        }
+        producer.produce(0);
+        if (transactional) {
+            producer.commitOffsets();
+        }
+        s.restart();
+        s.describe(producer.topic);
+        producer.retry();
+        producer.describeProducers();
+        producer.produce(0);
+        if (transactional) {
+            producer.describeTransactions();
+            producer.end();
+            producer.transactions();
+        }
+    }
+
+    static void producerIds(Session s) {
+        var known = new InitProducerIdResponseData().setProducerId(UNKNOWN_PRODUCER);
+        for (int step = 0; step < 8; step++) {
+            var request = new InitProducerIdRequestData()
+                    .setTransactionalId(s.mostly(s.name("txn"), null, "", s.name("a b/\u00fc")))
+                    .setTransactionTimeoutMs(s.mostly(TIMEOUT_MS, 0, -1, 3_600_000, 3_600_001, Integer.MAX_VALUE));
+            if (s.oneIn(2)) {
+                request.setProducerId(s.mostly(known.producerId(), -1L, UNKNOWN_PRODUCER))
+                        .setProducerEpoch((short) (known.producerEpoch() + s.mostly(0, -1, -1, -2, 1)));
+            }
+            InitProducerIdResponseData response = s.send(request);
+            known = response.errorCode() == 0 ? response : known;
+        }
+        s.send(new DescribeTransactionsRequestData().setTransactionalIds(List.of(s.name("txn"), s.name("a b/\u00fc"))));
+    }
+
+    /** What brokers send each other, and an operator's abort. */
+    static void markers(Session s) {
+        var producer = new ProducerScenarios(s, s.name("txn"), false);
+        producer.addPartitions(List.of(0));
+        producer.produce(0);
+        var marker = new WritableTxnMarker()
+                .setProducerId(s.mostly(producer.id, UNKNOWN_PRODUCER))
+                .setProducerEpoch(producer.anyEpoch())
+                .setTransactionResult(s.oneIn(8))
+                .setTopics(List.of(new WritableTxnMarkerTopic()
+                        .setName(producer.anyTopic())
+                        .setPartitionIndexes(List.of(s.mostly(0, 1, PARTITIONS)))));
+        s.send(new WriteTxnMarkersRequestData().setMarkers(s.oneIn(8) ? List.of() : List.of(marker)));
+        var verify = new AddPartitionsToTxnRequestData();
+        verify.transactions()
+                .add(new AddPartitionsToTxnTransaction()
+                        .setTransactionalId(s.name("txn"))
+                        .setVerifyOnly(true));
+        s.send(verify, s.between(4, 5));
+    }
+
+    private void transactions() {
+        for (int step = s.between(4, 14); step > 0; step--) {
+            switch (s.between(0, 13)) {
+                case 0 ->
+                    init(new InitProducerIdRequestData()
+                            .setTransactionalId(transactionalId)
+                            .setTransactionTimeoutMs(TIMEOUT_MS));
+                case 1 ->
+                    init(new InitProducerIdRequestData()
+                            .setTransactionalId(transactionalId)
+                            .setTransactionTimeoutMs(TIMEOUT_MS)
+                            .setProducerId(id)
+                            .setProducerEpoch(anyEpoch()));
+                case 2 -> retry();
+                case 3 -> describeProducers();
+                case 4 -> describeTransactions();
+                case 5, 6 -> commitOffsets();
+                case 7, 8, 9 -> end();
+                default -> {
+                    int partition = s.between(0, PARTITIONS - 1);
+                    if (!second && !s.oneIn(8)) {
+                        addPartitions(s.mostly(
+                                List.of(partition),
+                                List.of(),
+                                List.of(0, 1, 0),
+                                List.of(partition, PARTITIONS),
+                                List.of(-1)));
+                    }
+                    produce(partition);
+                }
+            }
+        }
+        describeTransactions();
+        s.send(Batches.fetch(s, topic, 0, 0).setIsolationLevel((byte) 1));
+        s.send(
+                new OffsetFetchRequestData()
+                        .setGroupId(s.name("group"))
+                        .setRequireStable(s.oneIn(2))
+                        .setTopics(List.of(
+                                new OffsetFetchRequestTopic().setName(topic).setPartitionIndexes(List.of(0, 1)))),
+                7);
+    }
+
+    private void init(InitProducerIdRequestData request) {
+        InitProducerIdResponseData response = s.send(request);
+        if (response.errorCode() == Errors.CONCURRENT_TRANSACTIONS.code() && !s.oneIn(4)) {
+            response = s.send(request);
+        }
+        if (response.errorCode() == 0) {
+            goOnAs(response.producerId(), response.producerEpoch());
+        }
+    }
+
+    private void goOnAs(long newId, int newEpoch) {
+        id = newId;
+        epoch = (short) newEpoch;
+        sequences = new int[PARTITIONS];
+    }
+
+    private void produce(int partition) {
+        int count = s.between(1, 3);
+        int sequence = Math.max(0, sequences[partition] + rarely(0, -1, -2, 1, 100));
+        short with = (short) Math.max(0, anyEpoch());
+        // A partition that is ahead of the coordinator refuses later batches, and only raftlog then writes a marker
+        // there.
+        short outside = transactionalId == null ? with : (short) Math.max(0, Math.min(with, epoch));
+        MemoryRecords records = transactionalId == null || s.oneIn(20)
+                ? MemoryRecords.withIdempotentRecords(
+                        Compression.NONE, id, outside, sequence, Batches.records(s, count))
+                : MemoryRecords.withTransactionalRecords(
+                        Compression.NONE, anyId(), with, sequence, Batches.records(s, count));
+        var batch = new Sent(partition, records);
+        sent.add(batch);
+        if (send(batch) == Errors.NONE) {
+            sequences[partition] = sequence + count;
+        }
+    }
+
+    private void retry() {
+        if (!sent.isEmpty()) {
+            // Kafka recognizes fewer old batches than raftlog.
+            send(s.anyOf(sent.subList(Math.max(0, sent.size() - 3), sent.size())));
+        }
+    }
+
+    private Errors send(Sent batch) {
+        ProduceRequestData request = Batches.produce(s, topic, batch.partition(), batch.records())
+                .setTransactionalId(transactionalId == null ? null : rarely(transactionalId, null, s.name("unknown")));
+        ProduceResponseData response =
+                s.send(request, second ? s.between(12, 13) : s.between(ApiKeys.PRODUCE.oldestVersion(), 11));
+        return Errors.forCode(response.responses()
+                .iterator()
+                .next()
+                .partitionResponses()
+                .get(0)
+                .errorCode());
+    }
+
+    private void addPartitions(List<Integer> partitions) {
+        var topics = new AddPartitionsToTxnTopicCollection();
+        topics.add(new AddPartitionsToTxnTopic().setName(anyTopic()).setPartitions(partitions));
+        s.send(
+                new AddPartitionsToTxnRequestData()
+                        .setV3AndBelowTransactionalId(anyTransactionalId())
+                        .setV3AndBelowProducerId(anyId())
+                        .setV3AndBelowProducerEpoch(anyEpoch())
+                        .setV3AndBelowTopics(topics),
+                s.between(0, 3));
+    }
+
+    private void commitOffsets() {
+        if (!second && !s.oneIn(8)) {
+            s.send(new AddOffsetsToTxnRequestData()
+                    .setTransactionalId(anyTransactionalId())
+                    .setProducerId(anyId())
+                    .setProducerEpoch(anyEpoch())
+                    .setGroupId(rarely(s.name("group"), "")));
+        }
+        var offsets = Stream.of(0, rarely(1, PARTITIONS, -1))
+                .map(partition -> new TxnOffsetCommitRequestPartition()
+                        .setPartitionIndex(partition)
+                        .setCommittedOffset(s.mostly(1L, -1L, 0L, Long.MAX_VALUE))
+                        .setCommittedMetadata(s.mostly("m", null, "", "x".repeat(4097))))
+                .toList();
+        s.send(
+                new TxnOffsetCommitRequestData()
+                        .setTransactionalId(anyTransactionalId())
+                        .setProducerId(anyId())
+                        .setProducerEpoch(anyEpoch())
+                        .setGroupId(rarely(s.name("group"), ""))
+                        .setMemberId(rarely("", "stranger"))
+                        .setGenerationId(rarely(-1, 3))
+                        .setTopics(List.of(new TxnOffsetCommitRequestTopic()
+                                .setName(anyTopic())
+                                .setPartitions(offsets))),
+                second ? 5 : s.between(0, 4));
+    }
+
+    private void end() {
+        var request = new EndTxnRequestData()
+                .setTransactionalId(anyTransactionalId())
+                .setProducerId(anyId())
+                .setProducerEpoch(anyEpoch())
+                .setCommitted(s.oneIn(2));
+        int version = second ? 5 : s.between(0, 4);
+        EndTxnResponseData response = s.send(request, version);
+        if (s.oneIn(4)) {
+            s.send(request.duplicate().setCommitted(s.oneIn(2)), version);
+        }
+        if (second && response.errorCode() == 0) {
+            goOnAs(response.producerId(), response.producerEpoch());
+        }
+    }
+
+    private void describeProducers() {
+        s.send(new DescribeProducersRequestData()
+                .setTopics(List.of(new TopicRequest()
+                        .setName(s.mostly(topic, s.name("unknown"), "", "a b"))
+                        .setPartitionIndexes(
+                                s.mostly(List.of(0, 1), List.of(), List.of(0, 0), List.of(-1, PARTITIONS))))));
+    }
+
+    private void describeTransactions() {
+        s.send(new DescribeTransactionsRequestData()
+                .setTransactionalIds(s.mostly(
+                        List.of(transactionalId),
+                        List.of(),
+                        List.of("", s.name("unknown")),
+                        List.of(transactionalId, transactionalId))));
+        s.send(new ListTransactionsRequestData()
+                .setStateFilters(s.mostly(
+                        List.of(),
+                        List.of("Ongoing"),
+                        List.of("ongoing", "Empty", "ongoing"),
+                        List.of("Dead", "PrepareEpochFence", "")))
+                .setProducerIdFilters(s.mostly(List.of(), List.of(id), List.of(UNKNOWN_PRODUCER)))
+                .setDurationFilter(s.mostly(-1L, -5L, 3_600_000L, Long.MAX_VALUE))
+                .setTransactionalIdPattern(s.mostly(null, "", ".*txn", "txn", "(")));
+    }
+
+    private String anyTopic() {
+        return rarely(topic, s.name("unknown"));
+    }
+
+    private String anyTransactionalId() {
+        return rarely(transactionalId, "", s.name("unknown"));
+    }
+
+    private long anyId() {
+        return rarely(id, UNKNOWN_PRODUCER);
+    }
+
+    private short anyEpoch() {
+        return (short) (epoch + rarely(0, -1, -1, 1));
+    }
+
+    /** A request has several fields, and most requests must succeed for a run to get anywhere. */
+    @SafeVarargs
+    @SuppressWarnings("varargs")
+    private <T> T rarely(T usual, T... edges) {
+        return s.oneIn(12) ? s.anyOf(edges) : usual;
+    }
+}

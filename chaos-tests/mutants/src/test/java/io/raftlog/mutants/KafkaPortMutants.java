@@ -1,0 +1,40 @@
+package io.raftlog.mutants;
+
+import static io.raftlog.mutants.Change.in;
+import static io.raftlog.mutants.TestModule.TOOLS;
+
+import java.time.Duration;
+import java.util.List;
+
+/** Mutants that only Kafka's clients suffer from, and that {@code raftlog verify --client kafka} must find. */
+final class KafkaPortMutants {
+    private static final String BROKER = "io.raftlog.broker.";
+    private static final String PARTITION = "io.raftlog.partition.";
+
+    static final List<Mutant> ALL = List.of(
+            new Mutant(
+                    "M29",
+                    "a leader epoch whose records are deleted has no end, so a group that resumes there skips records",
+                    List.of(in(PARTITION + "AppliedCommands", "endOf")
+                            .calls(PARTITION + "PartitionState", "endOf")
+                            .becomes(PARTITION + "PartitionBugs#endOfRetainedEpoch")),
+                    verify("resume-skip")),
+            new Mutant(
+                    "M30",
+                    "a busy partition refuses a batch and takes later ones, so a producer without idempotence is reordered",
+                    List.of(in(BROKER + "kafka.ProduceRequests", "append")
+                            .calls(BROKER + "request.ProduceHandler", "handle")
+                            .becomes(BROKER + "request.ProduceBugs#refusedIfBusy")),
+                    verify("overtaken-send")));
+
+    private KafkaPortMutants() {}
+
+    private static Detector verify(String anomaly) {
+        return new Detector(
+                TOOLS,
+                "io.raftlog.tools.verify.KafkaWorkloadsTest",
+                "nothingIsSkippedOrReorderedAndNoWorkloadIsIdle",
+                Duration.ofMinutes(4),
+                anomaly);
+    }
+}

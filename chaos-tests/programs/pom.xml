@@ -1,0 +1,54 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.raftlog</groupId>
+    <artifactId>raftlog-chaos</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+  </parent>
+  <artifactId>raftlog-programs</artifactId>
+  <packaging>pom</packaging>
+  <name>raftlog programs</name>
+  <description>Programs written for Kafka, each with its own class path. The long tests of chaos-tests/kafka run them.</description>
+
+  <modules>
+    <module>debezium</module>
+    <module>flink</module>
+    <module>spark</module>
+    <module>spring</module>
+  </modules>
+
+  <properties>
+    <!-- docs/kafka.md names these versions. -->
+    <debezium.version>3.7.1.Final</debezium.version>
+    <flink.version>2.2.1</flink.version>
+    <flink.kafka.version>5.0.0-2.2</flink.kafka.version>
+    <spark.version>4.3.0</spark.version>
+    <spring.kafka.version>4.2.0</spring.kafka.version>
+    <maven.install.skip>true</maven.install.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- What the tests give to Java. -->
+            <id>class-path</id>
+            <phase>process-classes</phase>
+            <goals>
+              <goal>build-classpath</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <outputFile>${project.build.directory}/class-path</outputFile>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+</project>

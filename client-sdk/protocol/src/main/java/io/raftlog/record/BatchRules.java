@@ -1,0 +1,32 @@
+package io.raftlog.record;
+
+import io.raftlog.protocol.Refusal;
+import java.util.Optional;
+import java.util.function.LongFunction;
+
+/**
+ * What a topic requires of the batches of producers.
+ *
+ * <p>Immutable.
+ *
+ * @param maxBytes the largest batch, inclusive, both as it is sent and as it is stored
+ * @param maxRecordBytes the largest record in a compressed batch, inclusive, without its length field
+ * @param keyRequired whether every record needs a key
+ * @param logAppendTime whether the leader replaces the timestamps of the records
+ * @param timestampCheck why a record may not have a timestamp; empty if it may
+ * @param compression of the stored batch; empty to keep that of the producer
+ */
+public record BatchRules(
+        int maxBytes,
+        int maxRecordBytes,
+        boolean keyRequired,
+        boolean logAppendTime,
+        LongFunction<Optional<Refusal>> timestampCheck,
+        Optional<CodecAndLevel> compression) {
+
+    /** Nothing but a limit of the size. */
+    public static BatchRules upTo(int maxBytes) {
+        return new BatchRules(
+                maxBytes, Integer.MAX_VALUE, false, false, timestamp -> Optional.empty(), Optional.empty());
+    }
+}

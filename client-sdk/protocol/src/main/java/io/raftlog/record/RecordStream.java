@@ -1,0 +1,164 @@
+package io.raftlog.record;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the records of a batch once, and holds only one block of the codec in memory, however large the records are.
+ * {@link RecordCursor} is for readers that need keys and values. Invalid bytes throw {@link CorruptBatchException}.
+ *
+ * <p>Call {@link #begin} for each record, then {@link #skipRest} or {@link #copyRest}. Confined to one thread.
+ */
+final class RecordStream implements AutoCloseable {
+    private static final int WINDOW_BYTES = 32 << 10;
+    private static final int MAX_VARINT_BYTES = 10;
+
+    private final Compression.@Nullable Decoder decoder;
+    private final BoundedOutput window;
+    private ByteBuffer bytes;
+    private FieldReader reader;
+    private boolean more;
+    /** The bytes that have left the window. */
+    private int discarded;
+
+    private int recordBytes;
+    private long recordEnd;
+    private long timestampDelta;
+    private int offsetDelta;
+
+    /** @throws CodecUnavailableException if the codec's native library cannot be loaded */
+    RecordStream(RecordBatch batch) {
+        ByteBuffer stored = batch.storedRecords();
+        more = batch.compression() != CompressionCodec.NONE && stored.hasRemaining();
+        decoder = more ? Compression.of(batch.compression()).decoder(stored) : null;
+        window = more
+                ? new BoundedOutput(Math.min(WINDOW_BYTES, 8 * stored.limit()), RecordBatch.MAX_UNCOMPRESSED_BYTES)
+                : new BoundedOutput(0, 0);
+        bytes = more ? window.toBuffer() : stored;
+        reader = new FieldReader(bytes, 0, bytes.limit());
+    }
+
+    /** Reads the next record up to its offset delta. */
+    void begin() {
+        recordBytes = varint();
+        if (recordBytes < 0) {
+            throw new CorruptBatchException("length " + recordBytes + " is negative");
+        }
+        recordEnd = (long) position() + recordBytes;
+        fill(1 + MAX_VARINT_BYTES);
+        reader.int8(); // The attributes of a record have no meaning.
+        timestampDelta = reader.varlong();
+        offsetDelta = varint();
+    }
+
+    /** The size of the record without its length field, as that field states it. */
+    int recordBytes() {
+        return recordBytes;
+    }
+
+    long timestampDelta() {
+        return timestampDelta;
+    }
+
+    int offsetDelta() {
+        return offsetDelta;
+    }
+
+    /** The bytes of the record that are not read yet. */
+    long rest() {
+        return recordEnd - position();
+    }
+
+    /**
+     * Checks the key, value and headers of the record.
+     *
+     * @return whether it has a key
+     */
+    boolean skipRest() {
+        boolean hasKey = skipField();
+        skipField();
+        int headers = varint();
+        if (headers < 0 || headers > rest() / BatchLayout.SMALLEST_HEADER) {
+            throw new CorruptBatchException(headers + " headers cannot be in the " + rest() + " bytes left");
+        }
+        for (int i = 0; i < headers; i++) {
+            if (!skipField()) {
+                throw new CorruptBatchException("header " + i + " has no key");
+            }
+            skipField();
+        }
+        if (rest() != 0) {
+            throw new CorruptBatchException(
+                    "its length is " + recordBytes + ", but its fields have " + (recordBytes - rest()) + " bytes");
+        }
+        return hasKey;
+    }
+
+    /** Writes the key, value and headers of the record to {@code out}, unchecked, by way of {@code scratch}. */
+    void copyRest(OutputStream out, byte[] scratch) throws IOException {
+        while (rest() > 0) {
+            int length = available((int) Math.min(rest(), scratch.length));
+            bytes.get(reader.skip(length), scratch, 0, length);
+            out.write(scratch, 0, length);
+        }
+    }
+
+    /** Whether no bytes are left. If so, the codec has also checked the end of its stream. */
+    boolean atEnd() {
+        fill(1);
+        return reader.remaining() == 0;
+    }
+
+    /** The number of uncompressed bytes that were read. */
+    int position() {
+        return discarded + reader.position();
+    }
+
+    /** Returns false if the field is null. */
+    private boolean skipField() {
+        int length = varint();
+        if (length < -1 || length > Math.max(rest(), 0)) {
+            throw new CorruptBatchException(
+                    "length " + length + " at byte " + position() + ", where " + rest() + " bytes are left");
+        }
+        for (int left = length; left > 0; ) {
+            int step = available(left);
+            reader.skip(step);
+            left -= step;
+        }
+        return length >= 0;
+    }
+
+    /** How many of the wanted bytes can be read now; at least one. */
+    private int available(int wanted) {
+        if (atEnd()) {
+            throw new CorruptBatchException("the records end within a field, at byte " + position());
+        }
+        return Math.min(wanted, reader.remaining());
+    }
+
+    private int varint() {
+        fill(MAX_VARINT_BYTES);
+        return reader.varint();
+    }
+
+    /** Decompresses until the window has so many unread bytes, or all that are left. */
+    private void fill(int wanted) {
+        while (reader.remaining() < wanted && more && decoder != null) {
+            discarded += reader.position();
+            window.discard(reader.position());
+            more = decoder.next(window);
+            bytes = window.toBuffer();
+            reader = new FieldReader(bytes, 0, bytes.limit());
+        }
+    }
+
+    @Override
+    public void close() {
+        if (decoder != null) {
+            decoder.close();
+        }
+    }
+}

@@ -1,0 +1,26 @@
+package io.raftlog.tier;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Runs only with {@code mvn -P long verify}, which CI does not run. For tests that take minutes, use random seeds, or need
+ * large programs. Takes precedence over {@link Slow}.
+ *
+ * <p>For a class or a method, of JUnit and of jqwik.
+ */
+@Documented
+@Retention(RetentionPolicy.RUNTIME)
+@Target({ElementType.TYPE, ElementType.METHOD})
+@org.junit.jupiter.api.Tag(LongRunning.TAG)
+@net.jqwik.api.Tag(LongRunning.TAG)
+public @interface LongRunning {
+    /** The tag that the profile selects and the other tiers exclude. */
+    String TAG = "long";
+
+    /** Why CI does not run it. */
+    String value();
+}

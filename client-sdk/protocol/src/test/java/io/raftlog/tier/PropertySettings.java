@@ -1,0 +1,42 @@
+package io.raftlog.tier;
+
+import net.jqwik.api.lifecycle.AroundPropertyHook;
+import net.jqwik.api.lifecycle.PropagationMode;
+import net.jqwik.api.lifecycle.PropertyAttributes;
+import net.jqwik.api.lifecycle.PropertyExecutionResult;
+import net.jqwik.api.lifecycle.PropertyExecutor;
+import net.jqwik.api.lifecycle.PropertyLifecycleContext;
+
+/**
+ * Applies the tier's settings to every property. jqwik finds this class by its service file.
+ *
+ * <ul>
+ *   <li>{@code raftlog.tries.percent}: the share of its tries that a property gets, but at least {@value #MIN_TRIES}.
+ *   <li>{@code raftlog.seed}: the seed of each property that declares none. If it is empty, seeds are random.
+ * </ul>
+ *
+ * <p>Without the settings, as in an IDE, a property gets all its tries and a random seed.
+ */
+public final class PropertySettings implements AroundPropertyHook {
+    private static final int MIN_TRIES = 20;
+    private static final int JQWIK_DEFAULT = 1_000;
+    private static final int PERCENT = Integer.getInteger("raftlog.tries.percent", 100);
+    private static final String SEED = System.getProperty("raftlog.seed", "");
+
+    @Override
+    public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
+        PropertyAttributes attributes = context.attributes();
+        int tries = attributes.tries().orElse(JQWIK_DEFAULT);
+        attributes.setTries(Math.max(Math.min(tries, MIN_TRIES), tries * PERCENT / 100));
+        if (!SEED.isEmpty() && attributes.seed().isEmpty()) {
+            attributes.setSeed(SEED);
+        }
+        return property.execute();
+    }
+
+    /** A hook from a service file applies only to the engine unless it is propagated. */
+    @Override
+    public PropagationMode propagateTo() {
+        return PropagationMode.ALL_DESCENDANTS;
+    }
+}

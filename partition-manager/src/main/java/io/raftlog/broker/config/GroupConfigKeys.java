@@ -1,0 +1,62 @@
+package io.raftlog.broker.config;
+
+import static org.apache.kafka.common.config.ConfigDef.Importance.LOW;
+import static org.apache.kafka.common.config.ConfigDef.Range.atLeast;
+import static org.apache.kafka.common.config.ConfigDef.Type.INT;
+
+import org.apache.kafka.common.config.ConfigDef;
+
+/** The node's settings for groups of Kafka clients. They have Kafka's names, and go to its coordinator as they are. */
+final class GroupConfigKeys {
+    static final ConfigDef DEFINITIONS = new ConfigDef()
+            .define(
+                    "group.min.session.timeout.ms",
+                    INT,
+                    6_000,
+                    atLeast(1),
+                    LOW,
+                    "Shortest session.timeout.ms that a Kafka client of the classic group protocol may ask for.")
+            .define(
+                    "group.max.session.timeout.ms",
+                    INT,
+                    1_800_000,
+                    atLeast(1),
+                    LOW,
+                    "Longest session.timeout.ms that a Kafka client of the classic group protocol may ask for.")
+            .define(
+                    "group.initial.rebalance.delay.ms",
+                    INT,
+                    500,
+                    atLeast(0),
+                    LOW,
+                    "How long the first member of a classic group waits for others. Kafka's default is 3000, which is"
+                            + " long for a single reader.");
+
+    static {
+        for (String protocol : new String[] {"consumer", "streams"}) {
+            defineWithBounds(protocol, "session.timeout.ms", 45_000, 60_000, "session timeout");
+            defineWithBounds(protocol, "heartbeat.interval.ms", 5_000, 15_000, "heartbeat interval");
+        }
+    }
+
+    private GroupConfigKeys() {}
+
+    /** Adds all of them to the node's other settings. */
+    static ConfigDef addTo(ConfigDef others) {
+        DEFINITIONS.configKeys().values().forEach(others::define);
+        return others;
+    }
+
+    /** A default for all groups, and the bounds for a single group's setting. The lower bound is the default. */
+    private static void defineWithBounds(String protocol, String suffix, int value, int max, String meaning) {
+        String prefix = "group." + protocol + ".";
+        String ofGroup = protocol + "." + suffix;
+        String doc = "The " + meaning + " of Kafka clients with group.protocol=" + protocol
+                + ", unless their group sets " + ofGroup + ".";
+        String bound = " value of " + prefix + suffix + ", and of a group's " + ofGroup + ".";
+        DEFINITIONS
+                .define(prefix + suffix, INT, value, atLeast(1), LOW, doc)
+                .define(prefix + "min." + suffix, INT, value, atLeast(1), LOW, "Lowest" + bound)
+                .define(prefix + "max." + suffix, INT, max, atLeast(1), LOW, "Highest" + bound);
+    }
+}

@@ -1,0 +1,182 @@
+package io.raftlog.broker.group.hosted;
+
+import io.raftlog.broker.group.GroupHeartbeats.Origin;
+import io.raftlog.protocol.Refusal;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorTimer;
+import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps groups and offsets within their limits. At a limit it evicts the groups that have been idle longest, but only those
+ * that Kafka would have deleted already: without members, and unused for the retention of offsets (decision 061).
+ *
+ * <p>An operation is admitted as soon as enough groups can be evicted. The eviction is the next operation, so that its
+ * size does not count against the batch of the admitted one.
+ *
+ * <p>Confined to the coordinator's thread.
+ */
+final class GroupCapacity {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupCapacity.class);
+    private static final long WARNING_INTERVAL_MS = Duration.ofMinutes(1).toMillis();
+    /** An eviction frees this fraction of a limit more than is needed, since each search reads all groups. */
+    private static final int HEADROOM_DIVISOR = 100;
+
+    private final GroupCoordinatorShard library;
+    private final GroupIndex index;
+    private final GroupSettings settings;
+    private final GroupLimits limits;
+    private final CoordinatorTimer<CoordinatorRecord> timer;
+    private final Time time;
+    private final Supplier<Set<String>> inTransactions;
+
+    /** Never below the number of groups. Only the library knows that number, and it takes a pass over all to get it. */
+    private int groupsUpperBound = Integer.MAX_VALUE;
+
+    private long nextWarningMs = Long.MIN_VALUE;
+
+    /**
+     * @param timer must delete the notes of deleted groups
+     * @param inTransactions the groups that have offsets in open transactions
+     */
+    GroupCapacity(
+            GroupCoordinatorShard library,
+            GroupIndex index,
+            GroupSettings settings,
+            CoordinatorTimer<CoordinatorRecord> timer,
+            Time time,
+            Supplier<Set<String>> inTransactions) {
+        this.library = library;
+        this.index = index;
+        this.settings = settings;
+        this.limits = settings.limits();
+        this.timer = timer;
+        this.time = time;
+        this.inTransactions = inTransactions;
+    }
+
+    /** Call before an operation that may create the group. Throws {@link GroupRefusedException} if there is no room. */
+    void requireRoomForGroup(String groupId) {
+        if (index.exists(groupId)) {
+            return;
+        }
+        if (groupsUpperBound >= limits.groups()) {
+            List<ListedGroup> all = list();
+            groupsUpperBound = all.size();
+            if (all.stream().anyMatch(group -> group.groupId().equals(groupId))) {
+                return;
+            }
+            int excess = all.size() + 1 - limits.groups();
+            if (excess > 0) {
+                if (evictable(all).size() < excess) {
+                    throw refuse(limits.noMoreGroups(groupId));
+                }
+                scheduleEviction();
+            }
+        }
+        groupsUpperBound++;
+    }
+
+    /** Throws {@link GroupRefusedException} unless the group may have so many more offsets. */
+    void requireRoomForOffsets(String groupId, long wanted) {
+        if (roomForOffsets(groupId, wanted) < wanted) {
+            throw refuse(limits.noMoreOffsets(groupId));
+        }
+    }
+
+    /** How many of the wanted new offsets the group may have. */
+    long roomForOffsets(String groupId, long wanted) {
+        long free = (long) limits.offsets() - index.offsetCount();
+        if (wanted > 0 && wanted > free) {
+            free += evictable(list()).stream()
+                    .filter(other -> !other.equals(groupId))
+                    .mapToLong(index::offsetCount)
+                    .sum();
+            if (free > 0) {
+                scheduleEviction();
+            }
+        }
+        return Math.max(0, Math.min(wanted, free));
+    }
+
+    /** Offsets of a transaction count from its commit on, which may exceed the limit. */
+    void onTransactionEnded() {
+        if (index.offsetCount() > limits.offsets()) {
+            scheduleEviction();
+        }
+    }
+
+    private void scheduleEviction() {
+        timer.scheduleIfAbsent("evict-idle-groups", 0, TimeUnit.MILLISECONDS, true, this::evict);
+    }
+
+    private CoordinatorResult<Void, CoordinatorRecord> evict() {
+        List<ListedGroup> all = list();
+        long groups = excess(all.size(), limits.groups());
+        long offsets = excess(index.offsetCount(), limits.offsets());
+        List<String> evicted = new ArrayList<>();
+        for (String groupId : evictable(all)) {
+            if (groups <= 0 && offsets <= 0) {
+                break;
+            }
+            LOG.warn(
+                    "deletes group \"{}\" and its offsets, unused since {}, to make room for others; to keep more,"
+                            + " raise group.max.groups and group.max.offsets",
+                    groupId,
+                    Instant.ofEpochMilli(index.lastUsedMs(groupId)));
+            evicted.add(groupId);
+            groups--;
+            offsets -= index.offsetCount(groupId);
+        }
+        if (evicted.isEmpty()) {
+            return new CoordinatorResult<>(List.of());
+        }
+        var origin = new RequestOrigin(new Origin("raftlog", InetAddress.getLoopbackAddress()), ApiKeys.DELETE_GROUPS);
+        // May be too much for one entry, so the batch is not atomic.
+        return new CoordinatorResult<>(library.deleteGroups(origin, evicted).records(), false);
+    }
+
+    private static long excess(long count, int limit) {
+        return count > limit ? count - limit + limit / HEADROOM_DIVISOR : 0;
+    }
+
+    /** Idle longest first. An empty group without offsets may be just beginning; if not, the library deletes it. */
+    private List<String> evictable(List<ListedGroup> all) {
+        long cutoffMs = time.milliseconds() - settings.offsetsRetention().toMillis();
+        Set<String> committing = inTransactions.get();
+        return all.stream()
+                .filter(group -> group.groupState().equals("Empty"))
+                .map(ListedGroup::groupId)
+                .filter(groupId -> index.offsetCount(groupId) > 0 && !committing.contains(groupId))
+                .filter(groupId -> index.lastUsedMs(groupId) <= cutoffMs)
+                .sorted(Comparator.comparingLong(index::lastUsedMs))
+                .toList();
+    }
+
+    private List<ListedGroup> list() {
+        return library.listGroups(List.of(), List.of(), Long.MAX_VALUE);
+    }
+
+    /** Most responses of Kafka's protocol have no room for the reason, so the node's log tells it. */
+    private GroupRefusedException refuse(Refusal refusal) {
+        if (time.hiResClockMs() >= nextWarningMs) {
+            nextWarningMs = time.hiResClockMs() + WARNING_INTERVAL_MS;
+            LOG.warn("{}; {}", refusal.message(), refusal.hint());
+        }
+        return new GroupRefusedException(refusal);
+    }
+}

@@ -1,0 +1,82 @@
+package io.raftlog.broker.group.hosted;
+
+import io.raftlog.metadata.GroupConfigs;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.stream.Stream;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.coordinator.group.GroupConfig;
+import org.apache.kafka.coordinator.group.GroupConfigManager;
+import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
+import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
+
+/**
+ * Puts the settings of single groups into effect, for the library and for the SDK's members. The library keeps each value
+ * within this node's bounds.
+ *
+ * <p>Thread-safe, except {@link #update}, which one thread calls at a time.
+ */
+final class GroupOverrides {
+    /** An SDK member sends at least so many heartbeats in a session that its group has set. */
+    private static final int MIN_HEARTBEATS = 5;
+
+    private final GroupSettings settings;
+    private final GroupConfigManager library;
+    private volatile GroupConfigs configs = GroupConfigs.NONE;
+
+    GroupOverrides(GroupSettings settings) {
+        this.settings = settings;
+        AbstractConfig node = settings.library();
+        var coordinator = new GroupCoordinatorConfig(node);
+        var share = new ShareGroupConfig(node);
+        this.library = new GroupConfigManager(coordinator.extractGroupConfigMap(share), coordinator, share);
+    }
+
+    GroupConfigManager library() {
+        return library;
+    }
+
+    void update(GroupConfigs next) {
+        GroupConfigs before = configs;
+        if (next.equals(before)) {
+            return;
+        }
+        Stream.concat(before.byGroup().keySet().stream(), next.byGroup().keySet().stream())
+                .filter(groupId -> !before.of(groupId).equals(next.of(groupId)))
+                .forEach(groupId -> library.updateGroupConfig(groupId, properties(next.of(groupId))));
+        configs = next;
+    }
+
+    private static Properties properties(Map<String, String> configs) {
+        var properties = new Properties();
+        // The library's check of a change accepts spaces around a number, but it cannot read them here.
+        configs.forEach((key, value) -> properties.put(key, value.trim()));
+        return properties;
+    }
+
+    /** The group's {@code consumer.session.timeout.ms} if it is set, and otherwise the node's timeout for the SDK. */
+    int sdkSessionTimeoutMs(String groupId) {
+        return ownSessionTimeoutMs(groupId).orElse(settings.sessionTimeoutMs());
+    }
+
+    int sdkHeartbeatIntervalMs(String groupId) {
+        return ownSessionTimeoutMs(groupId)
+                .map(session -> Math.min(settings.heartbeatIntervalMs(), Math.max(1, session / MIN_HEARTBEATS)))
+                .orElse(settings.heartbeatIntervalMs());
+    }
+
+    /** Whether the library may put off a new assignment ({@code consumer.assignment.interval.ms}). */
+    boolean delaysAssignments(String groupId) {
+        return library.groupConfig(groupId)
+                        .flatMap(GroupConfig::consumerAssignmentIntervalMs)
+                        .orElse(0)
+                > 0;
+    }
+
+    private Optional<Integer> ownSessionTimeoutMs(String groupId) {
+        return library.groupConfig(groupId)
+                .filter(config -> configs.of(groupId).containsKey(GroupConfig.CONSUMER_SESSION_TIMEOUT_MS_CONFIG))
+                .map(GroupConfig::consumerSessionTimeoutMs);
+    }
+}

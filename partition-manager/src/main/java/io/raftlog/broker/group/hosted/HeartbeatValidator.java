@@ -1,0 +1,143 @@
+package io.raftlog.broker.group.hosted;
+
+import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.CONSUMER_GENERATED_MEMBER_ID_REQUIRED_VERSION;
+import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.JOIN_GROUP_MEMBER_EPOCH;
+import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.LEAVE_GROUP_STATIC_MEMBER_EPOCH;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.StreamsInvalidTopologyException;
+import org.apache.kafka.common.errors.UnsupportedAssignorException;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TopicInfo;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks heartbeats of consumer groups (KIP-848) and streams groups (KIP-1071), which the library's shard takes to be
+ * valid. A heartbeat with several faults gets the error that Kafka gives it, so the order of the checks matters.
+ *
+ * <p>Each method throws the exception of the error code that the client gets.
+ */
+final class HeartbeatValidator {
+    private static final int NO_REBALANCE_TIMEOUT = -1;
+
+    private HeartbeatValidator() {}
+
+    /** @param assignors the names of those that the coordinator has */
+    static void validate(ConsumerGroupHeartbeatRequestData request, short version, List<String> assignors) {
+        int epoch = request.memberEpoch();
+        // In version 0 the coordinator chooses the id of a new member, and knows a static one by its instance id.
+        boolean needsMemberId = version >= CONSUMER_GENERATED_MEMBER_ID_REQUIRED_VERSION
+                || (epoch != JOIN_GROUP_MEMBER_EPOCH && epoch != LEAVE_GROUP_STATIC_MEMBER_EPOCH);
+        if (needsMemberId) {
+            requireNotBlank(request.memberId(), "member id");
+        }
+        requireNotBlank(request.groupId(), "group id");
+        requireNotBlank(request.rackId(), "rack id");
+        validateEpoch(epoch, request.instanceId(), request.rebalanceTimeoutMs());
+        if (epoch == JOIN_GROUP_MEMBER_EPOCH) {
+            require(isEmptyList(request.topicPartitions()), "a joining member must send an empty list of partitions");
+            require(
+                    request.subscribedTopicNames() != null || request.subscribedTopicRegex() != null,
+                    "a joining member must subscribe to topics or to a pattern");
+        }
+        if (request.serverAssignor() != null && !assignors.contains(request.serverAssignor())) {
+            throw new UnsupportedAssignorException("ServerAssignor " + request.serverAssignor()
+                    + " is not supported: choose one of " + String.join(", ", assignors));
+        }
+    }
+
+    static void validate(StreamsGroupHeartbeatRequestData request) {
+        List<Subtopology> subtopologies =
+                request.topology() == null ? List.of() : request.topology().subtopologies();
+        subtopologies.stream().flatMap(HeartbeatValidator::topics).forEach(HeartbeatValidator::validateTopic);
+        requireSupported(request, subtopologies);
+        requireNotBlank(request.memberId(), "member id");
+        requireNotBlank(request.groupId(), "group id");
+        requireNotBlank(request.rackId(), "rack id");
+        validateEpoch(request.memberEpoch(), request.instanceId(), request.rebalanceTimeoutMs());
+        var tasks = Stream.of(request.activeTasks(), request.standbyTasks(), request.warmupTasks());
+        if (request.memberEpoch() == JOIN_GROUP_MEMBER_EPOCH) {
+            require(tasks.allMatch(HeartbeatValidator::isEmptyList), "a joining member must send empty lists of tasks");
+            require(request.topology() != null, "a joining member must send its topology");
+            subtopologies.stream()
+                    .flatMap(subtopology -> subtopology.stateChangelogTopics().stream())
+                    .forEach(HeartbeatValidator::validateChangelog);
+        } else {
+            require(
+                    tasks.map(Objects::isNull).distinct().count() == 1,
+                    "active, standby and warm-up tasks must be sent together or not at all");
+            require(request.topology() == null, "only a joining member may send a topology");
+        }
+    }
+
+    /** Parts of KIP-1071 that the library does not implement. */
+    private static void requireSupported(StreamsGroupHeartbeatRequestData request, List<Subtopology> subtopologies) {
+        require(request.instanceId() == null, "streams groups have no static members: remove group.instance.id");
+        require(
+                request.taskOffsets() == null && request.taskEndOffsets() == null,
+                "streams groups do not support offsets of tasks");
+        require(
+                request.warmupTasks() == null || request.warmupTasks().isEmpty(),
+                "streams groups do not support warm-up tasks");
+        require(
+                subtopologies.stream().allMatch(one -> one.sourceTopicRegex().isEmpty()),
+                "streams groups do not support patterns of source topics: name the topics, or use group.protocol=classic");
+    }
+
+    private static Stream<String> topics(Subtopology subtopology) {
+        return Stream.concat(
+                Stream.concat(subtopology.sourceTopics().stream(), subtopology.repartitionSinkTopics().stream()),
+                Stream.concat(
+                                subtopology.repartitionSourceTopics().stream(),
+                                subtopology.stateChangelogTopics().stream())
+                        .map(TopicInfo::name));
+    }
+
+    private static void validateTopic(String name) {
+        if (Topic.isInternal(name) || !Topic.isValid(name)) {
+            throw new StreamsInvalidTopologyException(
+                    "the topology uses \"" + name + "\", which is reserved or not a valid topic name");
+        }
+    }
+
+    private static void validateChangelog(TopicInfo changelog) {
+        if (changelog.partitions() != 0) {
+            throw new StreamsInvalidTopologyException("changelog topic " + changelog.name()
+                    + " gets one partition for each task; the topology must not set their number");
+        }
+    }
+
+    private static void validateEpoch(int epoch, @Nullable String instanceId, int rebalanceTimeoutMs) {
+        requireNotBlank(instanceId, "instance id");
+        require(epoch >= LEAVE_GROUP_STATIC_MEMBER_EPOCH, "the member epoch must be -2 or more");
+        require(
+                epoch != LEAVE_GROUP_STATIC_MEMBER_EPOCH || instanceId != null,
+                "only a member with an instance id may leave with epoch -2");
+        require(
+                epoch != JOIN_GROUP_MEMBER_EPOCH || rebalanceTimeoutMs != NO_REBALANCE_TIMEOUT,
+                "a joining member must send its rebalance timeout");
+    }
+
+    private static boolean isEmptyList(@Nullable List<?> list) {
+        return list != null && list.isEmpty();
+    }
+
+    /** Null passes: it means that the field is absent or unchanged. */
+    private static void requireNotBlank(@Nullable String value, String name) {
+        if (value != null && value.trim().isEmpty()) {
+            throw new InvalidRequestException("the " + name + " must not be empty");
+        }
+    }
+
+    private static void require(boolean condition, String rule) {
+        if (!condition) {
+            throw new InvalidRequestException(rule);
+        }
+    }
+}

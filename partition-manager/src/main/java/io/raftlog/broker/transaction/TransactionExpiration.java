@@ -1,0 +1,173 @@
+package io.raftlog.broker.transaction;
+
+import io.raftlog.metadata.transaction.Transaction;
+import io.raftlog.metadata.transaction.Transaction.Phase;
+import io.raftlog.metadata.transaction.TransactionCommand;
+import io.raftlog.metadata.transaction.TransactionCommand.Forget;
+import io.raftlog.metadata.transaction.TransactionCommand.TimeOut;
+import io.raftlog.metadata.transaction.Transactions;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Finds the transactions that have timed out, and the transactional ids to forget (decision 063). The leader of the metadata
+ * group proposes the result, so that no replica searches while it applies entries.
+ *
+ * <p>Confined to one thread.
+ */
+public final class TransactionExpiration {
+    /** How often {@link #propose} is to be called. */
+    public static final Duration INTERVAL = Duration.ofSeconds(1);
+
+    /** Between two searches for expired ids, which read all of them. */
+    private static final Duration ID_CHECK_INTERVAL = Duration.ofMinutes(1);
+
+    private static final int MAX_IDS_PER_COMMAND = 10_000;
+    /** The commands of a call may share an entry. */
+    private static final int MAX_IDS_PER_CALL = 5 * MAX_IDS_PER_COMMAND;
+
+    /** Counters, and the parts of UUIDs. */
+    private static final Pattern NUMBER = Pattern.compile("(?<!\\p{Alnum})\\p{XDigit}++(?!\\p{Alnum})");
+
+    private static final Pattern SUBTASK_AND_CHECKPOINT = Pattern.compile("-\\d{1,5}-\\d{1,19}$");
+
+    private record Open(long producerId, long number) {}
+
+    /** @param newer how many ids of its series were used after it */
+    private record Unused(Transaction transaction, int newer) {}
+
+    private final TransactionLimits limits;
+    private final InstantSource clock;
+    private final LongSupplier nanoTime;
+    private Map<Open, Long> deadlinesNanos = Map.of();
+    private long lastIdCheckNanos;
+    private CompletableFuture<?> proposed = CompletableFuture.completedFuture(null);
+
+    /** @param nanoTime monotonic */
+    public TransactionExpiration(TransactionLimits limits, InstantSource clock, LongSupplier nanoTime) {
+        this.limits = limits;
+        this.clock = clock;
+        this.nanoTime = nanoTime;
+        this.lastIdCheckNanos = nanoTime.getAsLong();
+    }
+
+    /** Proposes what is due, unless earlier commands still wait: they would pile up while the metadata group is slow. */
+    public void propose(Transactions transactions, TransactionCommands commands) {
+        if (proposed.isDone()) {
+            proposed = CompletableFuture.allOf(
+                    due(transactions).stream().map(commands::send).toArray(CompletableFuture[]::new));
+        }
+    }
+
+    /** The commands to propose now. If one is lost, a later call returns it again. */
+    List<TransactionCommand> due(Transactions transactions) {
+        List<TransactionCommand> commands = timedOut(transactions);
+        long sinceCheckNanos = nanoTime.getAsLong() - lastIdCheckNanos;
+        if (transactions.bytes() > limits.maxIdBytes()
+                || sinceCheckNanos
+                        >= Math.min(
+                                ID_CHECK_INTERVAL.toNanos(),
+                                limits.idExpiration().toNanos())) {
+            lastIdCheckNanos += sinceCheckNanos;
+            List<Transaction> unused = toForget(transactions);
+            for (int from = 0; from < unused.size(); from += MAX_IDS_PER_COMMAND) {
+                List<Transaction> some = unused.subList(from, Math.min(unused.size(), from + MAX_IDS_PER_COMMAND));
+                commands.add(new Forget(
+                        some.stream().map(Transaction::producerId).toList(),
+                        some.stream().mapToLong(Transaction::changedAtMs).max().orElseThrow()));
+            }
+        }
+        return commands;
+    }
+
+    /** The time of day tells the age of a transaction only when it is first seen, because that clock may jump. */
+    private List<TransactionCommand> timedOut(Transactions transactions) {
+        List<Transaction> unfinished = transactions.unfinished();
+        long nowMs = clock.millis();
+        long nowNanos = nanoTime.getAsLong();
+        List<TransactionCommand> commands = new ArrayList<>();
+        Map<Open, Long> deadlines = new HashMap<>();
+        for (Transaction transaction : unfinished) {
+            if (transaction.phase() == Phase.ONGOING) {
+                var open = new Open(transaction.producerId(), transaction.number());
+                long leftMs = transaction.timeoutMs() - Math.max(0, nowMs - transaction.startedAtMs());
+                long deadline = deadlinesNanos.getOrDefault(
+                        open, nowNanos + TimeUnit.MILLISECONDS.toNanos(Math.max(-1, leftMs)));
+                deadlines.put(open, deadline);
+                if (nowNanos - deadline > 0) {
+                    commands.add(new TimeOut(transaction.id(), transaction.number(), nowMs));
+                }
+            }
+        }
+        deadlinesNanos = deadlines;
+        return commands;
+    }
+
+    private List<Transaction> toForget(Transactions transactions) {
+        long expiredMs = clock.millis() - limits.idExpiration().toMillis();
+        List<Transaction> forgotten = new ArrayList<>();
+        List<Transaction> kept = new ArrayList<>();
+        long bytes = transactions.bytes();
+        for (Transaction transaction : transactions.all()) {
+            if (transaction.phase().unfinished()) {
+                continue;
+            }
+            if (transaction.changedAtMs() < expiredMs) {
+                forgotten.add(transaction);
+                bytes -= Transactions.bytesOf(transaction.id());
+            } else {
+                kept.add(transaction);
+            }
+        }
+        if (bytes > limits.maxIdBytes()) {
+            // A tenth is freed, so that the next search is not due at once.
+            for (Transaction transaction : inOrderOfEviction(kept)) {
+                if (bytes <= limits.maxIdBytes() / 10 * 9) {
+                    break;
+                }
+                forgotten.add(transaction);
+                bytes -= Transactions.bytesOf(transaction.id());
+            }
+        }
+        return forgotten.subList(0, Math.min(forgotten.size(), MAX_IDS_PER_CALL));
+    }
+
+    /**
+     * Flink takes a new id for each checkpoint, and repeats the last commits when it restores one. So the longest series of
+     * ids loses its oldest, and a job that is stopped keeps its newest, however many ids other jobs use meanwhile.
+     */
+    private static List<Transaction> inOrderOfEviction(List<Transaction> unused) {
+        Comparator<Transaction> oldestFirst =
+                Comparator.comparingLong(Transaction::changedAtMs).thenComparingLong(Transaction::producerId);
+        unused.sort(oldestFirst.reversed());
+        Map<String, Integer> lengths = new HashMap<>();
+        List<Unused> ranked = new ArrayList<>(unused.size());
+        for (Transaction transaction : unused) {
+            ranked.add(new Unused(transaction, lengths.merge(series(transaction), 1, Integer::sum) - 1));
+        }
+        ranked.sort(Comparator.comparingInt(Unused::newer).reversed().thenComparing(Unused::transaction, oldestFirst));
+        return ranked.stream().map(Unused::transaction).toList();
+    }
+
+    /**
+     * Ids that differ only in numbers are one series, except that Flink's prefix stays as it is: {@code job-1} and
+     * {@code job-2} are two jobs. Ids with a commit to repeat are apart from the others.
+     */
+    private static String series(Transaction transaction) {
+        Matcher flink = SUBTASK_AND_CHECKPOINT.matcher(transaction.id());
+        return (transaction.phase() == Phase.COMPLETE_COMMIT ? "+" : "-")
+                + (flink.find()
+                        ? transaction.id().substring(0, flink.start())
+                        : NUMBER.matcher(transaction.id()).replaceAll("0"));
+    }
+}

@@ -1,0 +1,105 @@
+package io.raftlog.metadata;
+
+import static org.apache.kafka.common.config.ConfigDef.Range.atLeast;
+import static org.apache.kafka.common.config.ConfigDef.Range.between;
+
+import io.raftlog.record.CodecAndLevel;
+import io.raftlog.record.CompressionCodec;
+import io.raftlog.record.RecordBatch;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.TopicConfig;
+
+/** The topic settings for the size and the compression of record batches. They take the values that Kafka takes. */
+final class BatchConfigs {
+    private static final String PRODUCER = "producer";
+    private static final String UNCOMPRESSED = "uncompressed";
+    /** The largest array of a JVM. */
+    private static final int NO_RECORD_LIMIT = Integer.MAX_VALUE - 8;
+
+    private BatchConfigs() {}
+
+    /** Adds these settings to {@code definitions}, and returns it. */
+    static ConfigDef define(ConfigDef definitions) {
+        definitions
+                .define(
+                        TopicConfig.MAX_MESSAGE_BYTES_CONFIG,
+                        ConfigDef.Type.INT,
+                        RecordBatch.DEFAULT_MAX_BYTES,
+                        atLeast(0),
+                        ConfigDef.Importance.MEDIUM,
+                        "Largest record batch, in bytes after compression, that the topic takes. A batch above "
+                                + (RecordBatch.MAX_BYTES >> 20) + " MiB is refused whatever this says. Large batches"
+                                + " delay other partitions' records on the same connections and disks.")
+                .define(
+                        TopicConfig.MAX_DECOMPRESSED_MESSAGE_BYTES_CONFIG,
+                        ConfigDef.Type.INT,
+                        NO_RECORD_LIMIT,
+                        between(1, NO_RECORD_LIMIT),
+                        ConfigDef.Importance.LOW,
+                        "Largest record in a compressed batch, in bytes before compression. A batch whose records"
+                                + " together have more than " + (RecordBatch.MAX_UNCOMPRESSED_BYTES >> 20)
+                                + " MiB is refused whatever this says.")
+                .define(
+                        TopicConfig.COMPRESSION_TYPE_CONFIG,
+                        ConfigDef.Type.STRING,
+                        PRODUCER,
+                        ConfigDef.ValidString.in(UNCOMPRESSED, "zstd", "lz4", "snappy", "gzip", PRODUCER),
+                        ConfigDef.Importance.MEDIUM,
+                        "The codec of the stored batches. The partition's leader compresses a batch again if it"
+                                + " arrives with another one. producer: each batch keeps its own.");
+        defineLevel(
+                definitions,
+                CompressionCodec.GZIP,
+                ConfigDef.LambdaValidator.with(
+                        (key, level) -> {
+                            if (!Integer.valueOf(-1).equals(level)) {
+                                between(1, 9).ensureValid(key, level);
+                            }
+                        },
+                        () -> "[1,...,9] or -1"));
+        defineLevel(definitions, CompressionCodec.LZ4, between(1, 17));
+        defineLevel(definitions, CompressionCodec.ZSTD, between(-131_072, 22));
+        return definitions;
+    }
+
+    private static void defineLevel(ConfigDef definitions, CompressionCodec codec, ConfigDef.Validator range) {
+        definitions.define(
+                levelKey(codec),
+                ConfigDef.Type.INT,
+                CodecAndLevel.of(codec).level(),
+                range,
+                ConfigDef.Importance.LOW,
+                "The level at which the leader compresses batches under compression.type " + codec + ".");
+    }
+
+    static int maxMessageBytes(Map<String, String> configs) {
+        return number(configs, TopicConfig.MAX_MESSAGE_BYTES_CONFIG, RecordBatch.DEFAULT_MAX_BYTES);
+    }
+
+    static int maxDecompressedMessageBytes(Map<String, String> configs) {
+        return number(configs, TopicConfig.MAX_DECOMPRESSED_MESSAGE_BYTES_CONFIG, NO_RECORD_LIMIT);
+    }
+
+    /** Empty if each batch keeps its producer's codec. */
+    static Optional<CodecAndLevel> compression(Map<String, String> configs) {
+        String type = configs.getOrDefault(TopicConfig.COMPRESSION_TYPE_CONFIG, PRODUCER)
+                .trim();
+        if (type.equals(PRODUCER)) {
+            return Optional.empty();
+        }
+        CompressionCodec codec = type.equals(UNCOMPRESSED) ? CompressionCodec.NONE : CompressionCodec.parse(type);
+        int level = number(configs, levelKey(codec), CodecAndLevel.of(codec).level());
+        return Optional.of(new CodecAndLevel(codec, level));
+    }
+
+    private static String levelKey(CompressionCodec codec) {
+        return "compression." + codec + ".level";
+    }
+
+    private static int number(Map<String, String> configs, String key, int otherwise) {
+        String set = configs.get(key);
+        return set == null ? otherwise : Integer.parseInt(set.trim());
+    }
+}

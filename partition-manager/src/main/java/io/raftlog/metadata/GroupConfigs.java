@@ -1,0 +1,51 @@
+package io.raftlog.metadata;
+
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The settings of single groups, such as {@code consumer.session.timeout.ms}. As in Kafka, they are independent of the
+ * group: they can be set before it exists, and stay when it is deleted.
+ *
+ * <p>Immutable.
+ *
+ * @param byGroup only groups that have at least one setting
+ */
+public record GroupConfigs(SortedMap<String, Map<String, String>> byGroup) {
+    public static final GroupConfigs NONE = new GroupConfigs(new TreeMap<>());
+
+    public GroupConfigs {
+        byGroup = Collections.unmodifiableSortedMap(new TreeMap<>(byGroup));
+    }
+
+    /** What is set for a group, without defaults. */
+    public Map<String, String> of(String groupId) {
+        return byGroup.getOrDefault(groupId, Map.of());
+    }
+
+    Optional<Refusal> refusal(MetadataCommand.AlterGroupConfigs command) {
+        boolean first = !command.set().isEmpty() && !byGroup.containsKey(command.groupId());
+        return first && byGroup.size() >= command.maxGroups()
+                ? Optional.of(new Refusal(
+                        ErrorCode.LIMIT_EXCEEDED,
+                        byGroup.size() + " groups have settings, and group \"" + command.groupId()
+                                + "\" would be one more than this cluster keeps",
+                        "delete the settings of unused groups with kafka-configs, or raise group.max.groups on every"
+                                + " node"))
+                : Optional.empty();
+    }
+
+    GroupConfigs after(MetadataCommand.AlterGroupConfigs command) {
+        var configs = new TreeMap<>(of(command.groupId()));
+        configs.keySet().removeAll(command.unset());
+        configs.putAll(command.set());
+        var next = new TreeMap<>(byGroup);
+        next.compute(command.groupId(), (groupId, before) -> configs.isEmpty() ? null : Map.copyOf(configs));
+        return new GroupConfigs(next);
+    }
+}

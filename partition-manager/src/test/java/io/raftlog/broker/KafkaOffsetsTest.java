@@ -1,0 +1,66 @@
+package io.raftlog.broker;
+
+import static io.raftlog.broker.KafkaAccess.get;
+import static io.raftlog.broker.KafkaAccess.read;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.tier.Slow;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The position of Kafka's consumer when its records and their leader are gone. */
+@Slow("a node that restarts")
+class KafkaOffsetsTest {
+    private static final TopicPartition QUIET = new TopicPartition("quiet", 0);
+
+    @Test
+    void aGroupGoesOnAtItsOffsetAfterItsRecordsAreDeletedAndTheLeaderChanges(@TempDir Path folder) throws Exception {
+        try (TestCluster nodes = new TestCluster(folder, 1, 1, Map.of("kafka.listen", "127.0.0.1:0")).start()) {
+            KafkaAccess kafka = new KafkaAccess(nodes);
+            try (Admin admin = kafka.admin(1)) {
+                get(admin.createTopics(List.of(new NewTopic(QUIET.topic(), 1, (short) 1)))
+                        .all());
+                write(kafka, "a", "b");
+                readAndCommit(kafka, "earliest", 2);
+                get(admin.deleteRecords(Map.of(QUIET, RecordsToDelete.beforeOffset(2)))
+                        .all());
+            }
+            nodes.stop(1);
+            nodes.start();
+            write(kafka, "c", "d", "e");
+
+            // Without a reset policy the consumer throws where it would otherwise skip.
+            assertThat(readAndCommit(kafka, "none", 3)).containsExactly("c", "d", "e");
+        }
+    }
+
+    private static void write(KafkaAccess kafka, String... values) throws Exception {
+        try (KafkaProducer<String, String> producer = kafka.producer(1, Map.of())) {
+            for (String value : values) {
+                get(producer.send(new ProducerRecord<>(QUIET.topic(), value)));
+            }
+        }
+    }
+
+    private static List<String> readAndCommit(KafkaAccess kafka, String reset, int count) {
+        try (KafkaConsumer<String, String> consumer =
+                kafka.consumer(1, Map.of("group.id", "resting", "auto.offset.reset", reset))) {
+            consumer.assign(List.of(QUIET));
+            List<String> values =
+                    read(consumer, count).stream().map(ConsumerRecord::value).toList();
+            consumer.commitSync();
+            return values;
+        }
+    }
+}

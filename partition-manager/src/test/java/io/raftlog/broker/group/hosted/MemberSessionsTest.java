@@ -1,0 +1,102 @@
+package io.raftlog.broker.group.hosted;
+
+import static io.raftlog.broker.group.hosted.SimulatedGroups.GROUP;
+import static io.raftlog.broker.group.hosted.SimulatedGroups.SESSION_MS;
+import static io.raftlog.broker.group.hosted.SimulatedGroups.TOPIC;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.broker.group.ConsumerGroupInfo.Member;
+import io.raftlog.broker.group.GroupHeartbeats;
+import io.raftlog.broker.group.GroupHeartbeats.HeartbeatReply;
+import io.raftlog.metadata.MetadataCommand.AlterGroupConfigs;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** In one group, a member of the SDK has the SDK's session timeout and a Kafka client has Kafka's. */
+class MemberSessionsTest extends KafkaGroupRequests {
+    private static final int KAFKA_SESSION_MS = 45_000;
+    private static final String SDK = new UUID(7, 1).toString();
+    /** Of the same form, which a Kafka client may choose. */
+    private static final String KAFKA = new UUID(7, 2).toString();
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void eachMemberExpiresAfterItsOwnTimeout(boolean failover) {
+        assertThat(joinWithSdk().heartbeatIntervalMs()).isEqualTo(SimulatedGroups.HEARTBEAT_MS);
+        assertThat(joinWithKafka().heartbeatIntervalMs()).isEqualTo(5_000);
+        if (failover) {
+            failOver();
+        }
+
+        assertThat(membersAfter(SESSION_MS - 1)).containsExactlyInAnyOrder(SDK, KAFKA);
+        assertThat(membersAfter(1)).containsExactly(KAFKA);
+        assertThat(membersAfter(KAFKA_SESSION_MS - SESSION_MS - 1)).containsExactly(KAFKA);
+        assertThat(membersAfter(1)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aGroupsOwnTimeoutHoldsForBoth(boolean failover) {
+        configure(Map.of("consumer.session.timeout.ms", "50000", "consumer.heartbeat.interval.ms", " 7000"), Set.of());
+        assertThat(joinWithSdk().sessionTimeoutMs()).isEqualTo(50_000);
+        assertThat(joinWithKafka().heartbeatIntervalMs()).isEqualTo(7_000);
+        if (failover) {
+            failOver();
+        }
+
+        assertThat(membersAfter(49_999)).hasSize(2);
+        assertThat(membersAfter(1)).isEmpty();
+
+        configure(Map.of(), Set.of("consumer.session.timeout.ms"));
+        assertThat(joinWithSdk().sessionTimeoutMs()).isEqualTo(SESSION_MS);
+    }
+
+    @Test
+    void aMemberIsNotWokenForAnAssignmentThatItsGroupPutsOff() {
+        configure(Map.of("consumer.assignment.interval.ms", "4000"), Set.of());
+        joinWithSdk();
+        joinWithKafka();
+
+        var news = groups.coordinator().news(GROUP, UUID.fromString(SDK), Duration.ofHours(1));
+        groups.settle();
+
+        assertThat(news).isNotDone();
+    }
+
+    private void configure(Map<String, String> set, Set<String> unset) {
+        groups.log.apply(new AlterGroupConfigs(GROUP, set, unset, 1));
+        groups.settle();
+    }
+
+    private HeartbeatReply joinWithSdk() {
+        return groups.given(groups.beat(groups.coordinator(), UUID.fromString(SDK), GroupHeartbeats.JOIN, Set.of()));
+    }
+
+    private ConsumerGroupHeartbeatResponseData joinWithKafka() {
+        return settled(kafka.consumerHeartbeat(
+                context(ApiKeys.CONSUMER_GROUP_HEARTBEAT, (short) 1),
+                new ConsumerGroupHeartbeatRequestData()
+                        .setGroupId(GROUP)
+                        .setMemberId(KAFKA)
+                        .setRebalanceTimeoutMs(60_000)
+                        .setSubscribedTopicNames(List.of(TOPIC))
+                        .setTopicPartitions(List.of())));
+    }
+
+    private List<String> membersAfter(long ms) {
+        groups.advance(ms);
+        groups.settle();
+        return groups.describe().orElseThrow().members().stream()
+                .map(Member::memberId)
+                .toList();
+    }
+}

@@ -1,0 +1,101 @@
+package io.raftlog.broker.group.hosted;
+
+import static io.raftlog.broker.group.hosted.SimulatedGroups.GROUP;
+import static io.raftlog.broker.group.hosted.SimulatedGroups.TOPIC;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.broker.group.ConsumerGroupInfo.Cause;
+import io.raftlog.broker.group.ConsumerGroupInfo.Listed;
+import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
+import io.raftlog.broker.group.ConsumerGroupInfo.State;
+import io.raftlog.broker.request.Answer;
+import io.raftlog.metadata.MetadataCommand.AlterGroupConfigs;
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ErrorCode;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TopicInfo;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Topology;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.coordinator.group.streams.StreamsGroupHeartbeatResult;
+import org.junit.jupiter.api.Test;
+
+/** A streams group as raftlog's own commands see it. */
+class StreamsGroupsTest extends KafkaGroupRequests {
+    private static final String REPARTITION = "repartition";
+
+    @Test
+    void aMemberHasThePartitionsOfItsTasksAlsoAtTheNextCoordinator() {
+        PartitionId repartition = start();
+
+        for (int coordinator = 0; coordinator < 2; coordinator++) {
+            assertThat(groups.given(groups.coordinator().list())).containsExactly(new Listed(GROUP, State.STABLE, 1));
+            assertThat(groups.describe().orElseThrow().members().get(0).assigned())
+                    .containsExactlyInAnyOrder(groups.partition(0), repartition);
+            failOver();
+        }
+    }
+
+    @Test
+    void itsOffsetsAreNotMovedFromOutsideWhileItHasMembers() {
+        start();
+
+        var commit = groups.commit(groups.coordinator(), Optional.empty(), 0, 5, true);
+
+        assertThat(((Answer.Refused<?>) settled(commit)).refusal().code()).isEqualTo(ErrorCode.GROUP_NOT_EMPTY);
+    }
+
+    @Test
+    void itsHistoryIsKeptAndGoesWithIt() {
+        start();
+        heartbeat(new StreamsGroupHeartbeatRequestData().setMemberEpoch(-1));
+        assertThat(groups.given(groups.coordinator().history(GROUP)))
+                .extracting(Rebalance::cause)
+                .startsWith(Cause.MEMBER_LEFT)
+                .endsWith(Cause.MEMBER_JOINED);
+
+        groups.given(groups.coordinator().delete(GROUP));
+
+        assertThat(groups.log.image().records()).isEmpty();
+    }
+
+    /** Returns the partition of the internal topic, once the only member has its tasks. */
+    private PartitionId start() {
+        var atOnce = Map.of("streams.initial.rebalance.delay.ms", "0", "streams.assignment.interval.ms", "0");
+        groups.log.apply(new AlterGroupConfigs(GROUP, atOnce, Set.of(), 1));
+        var topology = new Topology()
+                .setSubtopologies(List.of(
+                        new Subtopology()
+                                .setSubtopologyId("0")
+                                .setSourceTopics(List.of(TOPIC))
+                                .setRepartitionSinkTopics(List.of(REPARTITION)),
+                        new Subtopology()
+                                .setSubtopologyId("1")
+                                .setRepartitionSourceTopics(List.of(new TopicInfo().setName(REPARTITION)))));
+        var joined = heartbeat(new StreamsGroupHeartbeatRequestData()
+                .setProcessId("process")
+                .setRebalanceTimeoutMs(60_000)
+                .setTopology(topology)
+                .setActiveTasks(List.of())
+                .setStandbyTasks(List.of())
+                .setWarmupTasks(List.of()));
+        assertThat(joined.creatableTopics()).containsOnlyKeys(REPARTITION);
+        PartitionId created = groups.log.createTopic(REPARTITION, 1);
+        heartbeat(new StreamsGroupHeartbeatRequestData()
+                .setMemberEpoch(joined.data().memberEpoch()));
+        return created;
+    }
+
+    private StreamsGroupHeartbeatResult heartbeat(StreamsGroupHeartbeatRequestData request) {
+        var result = settled(kafka.streamsHeartbeat(
+                context(ApiKeys.STREAMS_GROUP_HEARTBEAT, (short) 0),
+                request.setGroupId(GROUP).setMemberId("member")));
+        assertThat(Errors.forCode(result.data().errorCode())).isEqualTo(Errors.NONE);
+        return result;
+    }
+}

@@ -1,0 +1,119 @@
+package io.raftlog.broker.transaction;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.metadata.transaction.Transaction.Phase;
+import io.raftlog.metadata.transaction.TransactionCommand;
+import io.raftlog.metadata.transaction.TransactionCommand.Begin;
+import io.raftlog.metadata.transaction.TransactionCommand.Decide;
+import io.raftlog.metadata.transaction.TransactionCommand.Enlist;
+import io.raftlog.metadata.transaction.TransactionReply;
+import io.raftlog.metadata.transaction.Transactions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class TransactionExpirationTest {
+    private static final int TIMEOUT_MS = 3_600_000;
+    private static final long WEEK_MS = Duration.ofDays(7).toMillis();
+    private static final TransactionLimits LIMITS =
+            new TransactionLimits(Duration.ofHours(1), Duration.ofMillis(WEEK_MS), 100_000);
+
+    private final Transactions transactions = new Transactions(List.of());
+    private long nowMs = 10 * WEEK_MS;
+    private long nowNanos;
+    private long producers;
+    private final TransactionExpiration expiration =
+            new TransactionExpiration(LIMITS, () -> Instant.ofEpochMilli(nowMs), () -> nowNanos);
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, -1_800_000, -864_000_000, 86_400_000})
+    void aTransactionLastsAsLongAsItsTimeoutWhereverTheClockJumps(long jumpMs) {
+        open("t");
+        pass(1_000);
+        nowMs += jumpMs;
+
+        pass(TIMEOUT_MS - 1_000);
+        assertThat(phase("t")).isEqualTo(Phase.ONGOING);
+        pass(1);
+        assertThat(phase("t")).isEqualTo(Phase.COMPLETE_ABORT);
+    }
+
+    @Test
+    void aTransactionThatBeganInTheFutureTimesOut() {
+        open("t");
+        nowMs -= WEEK_MS;
+        pass(0);
+
+        pass(TIMEOUT_MS + 1);
+
+        assertThat(phase("t")).isEqualTo(Phase.COMPLETE_ABORT);
+    }
+
+    @Test
+    void anIdExpiresUnlessItIsUsedBeforeTheCommandIsApplied() {
+        commit("idle");
+        commit("busy");
+        pass(WEEK_MS);
+        assertThat(transactions.all()).hasSize(2);
+        nowMs += 60_000;
+        nowNanos += Duration.ofMinutes(1).toNanos();
+
+        List<TransactionCommand> due = expiration.due(transactions);
+        apply(new Begin("busy", TIMEOUT_MS, ++producers, -1, (short) -1, nowMs));
+        due.forEach(this::apply);
+
+        assertThat(transactions.find("idle")).isEmpty();
+        assertThat(transactions.bytes()).isEqualTo(Transactions.bytesOf("busy"));
+    }
+
+    @Test
+    void aStoppedJobCanRepeatItsLastCommitsHoweverManyIdsOthersUse() {
+        open("job-2-0-0");
+        Decide last = commit("job-1-0-0");
+        for (int checkpoint = 1; checkpoint < 200; checkpoint++) {
+            last = commit("job-1-0-" + checkpoint);
+        }
+
+        for (int checkpoint = 1; checkpoint < 2_000; checkpoint++) {
+            commit("job-2-0-" + checkpoint);
+            pass(1);
+            assertThat(transactions.bytes()).isLessThanOrEqualTo(LIMITS.maxIdBytes());
+        }
+
+        assertThat(apply(last)).isEqualTo(new TransactionReply.Done());
+        assertThat(phase("job-2-0-0")).isEqualTo(Phase.ONGOING);
+        assertThat(phase("job-2-0-1999")).isEqualTo(Phase.COMPLETE_COMMIT);
+        assertThat(transactions.find("job-2-0-1")).isEmpty();
+    }
+
+    private void open(String id) {
+        apply(new Begin(id, TIMEOUT_MS, ++producers, -1, (short) -1, nowMs));
+        apply(new Enlist(id, producers, (short) 0, Set.of(), false, nowMs));
+    }
+
+    private Decide commit(String id) {
+        open(id);
+        var commit = new Decide(id, producers, (short) 0, true, nowMs);
+        apply(commit);
+        return commit;
+    }
+
+    private void pass(long millis) {
+        nowMs += millis;
+        nowNanos += millis * 1_000_000;
+        expiration.due(transactions).forEach(this::apply);
+    }
+
+    private TransactionReply apply(TransactionCommand command) {
+        return transactions.apply(command, partition -> true);
+    }
+
+    private Phase phase(String id) {
+        return transactions.find(id).orElseThrow().phase();
+    }
+}

@@ -1,0 +1,47 @@
+package io.raftlog.log;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.WritableByteChannel;
+
+/** Batches of one place followed by those of another. */
+record JoinedBatches(StoredBatches first, StoredBatches second) implements StoredBatches {
+    @Override
+    public int sizeInBytes() {
+        return first.sizeInBytes() + second.sizeInBytes();
+    }
+
+    @Override
+    public ByteBuffer read() throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(sizeInBytes());
+        read(bytes);
+        return bytes.flip();
+    }
+
+    @Override
+    public void read(ByteBuffer target) throws IOException {
+        int length = Math.min(target.remaining(), first.sizeInBytes());
+        first.read(target.slice(target.position(), length));
+        second.read(target.position(target.position() + length));
+    }
+
+    @Override
+    public void prefetch() throws IOException {
+        first.prefetch();
+        second.prefetch();
+    }
+
+    @Override
+    public long transferTo(WritableByteChannel target, long from) throws IOException {
+        return from < first.sizeInBytes()
+                ? first.transferTo(target, from)
+                : second.transferTo(target, from - first.sizeInBytes());
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (second) {
+            first.close();
+        }
+    }
+}

@@ -1,0 +1,81 @@
+package io.raftlog.tools.backup;
+
+import io.raftlog.client.error.RefusedException;
+import io.raftlog.protocol.Names;
+import io.raftlog.tools.cli.output.CommandFailure;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+
+/**
+ * Collects the parts of a backup that a cluster refuses, so that they do not stop the others and are reported together.
+ *
+ * <p>Thread-safe.
+ */
+final class Refusals {
+    /** A step without a result. */
+    interface Step {
+        void run() throws Exception;
+    }
+
+    private static final int MAX_REPORTED = 20;
+
+    private final List<String> reported = new ArrayList<>();
+    private final Set<String> remedies = new LinkedHashSet<>();
+    private long count;
+
+    /** The result of a step; empty if the cluster refused it. Other failures are thrown. */
+    <T> Optional<T> attempt(String part, Callable<T> step) throws Exception {
+        try {
+            return Optional.of(step.call());
+        } catch (RefusedException e) {
+            if (e.code().retriable()) {
+                throw e; // The cluster is not available, so each further step would wait as long.
+            }
+            add(part + ": " + e.code().label() + " " + Names.escaped(e.reason()), Names.escaped(e.hint()));
+            return Optional.empty();
+        }
+    }
+
+    /** Like {@link #attempt}. */
+    void run(String part, Step step) throws Exception {
+        attempt(part, () -> {
+            step.run();
+            return true;
+        });
+    }
+
+    /** @param description from {@link RecordFile#invalid} */
+    void addInvalidBatch(String description) {
+        add(description, "restore --skip-invalid-batches leaves the offsets of invalid batches empty");
+    }
+
+    private synchronized void add(String line, String remedy) {
+        if (++count <= MAX_REPORTED) {
+            reported.add(line);
+            remedies.add(remedy);
+        }
+    }
+
+    /** Adds advice for a kind of refusal that occurred. */
+    synchronized void advise(String remedy) {
+        remedies.add(remedy);
+    }
+
+    /** Throws a failure that names the refused parts, and ends with this advice. */
+    synchronized void throwIfAny(String message, String... advice) {
+        if (count == 0) {
+            return;
+        }
+        List<String> lines = new ArrayList<>(reported);
+        if (count > MAX_REPORTED) {
+            lines.add("and " + (count - MAX_REPORTED) + " more");
+        }
+        remedies.stream().filter(remedy -> !remedy.isEmpty()).forEach(lines::add);
+        lines.addAll(List.of(advice));
+        throw CommandFailure.failed(message, lines.toArray(String[]::new));
+    }
+}
