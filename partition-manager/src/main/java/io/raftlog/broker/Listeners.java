@@ -1,18 +1,18 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.config.ConfigKeys;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.group.GroupHandlers;
-import io.raftlog.broker.grpc.GrpcFront;
-import io.raftlog.broker.grpc.PeerService;
-import io.raftlog.broker.grpc.SeedService;
 import io.raftlog.broker.halt.HaltNote;
-import io.raftlog.broker.http.HttpFront;
-import io.raftlog.broker.kafka.KafkaBackend;
-import io.raftlog.broker.kafka.KafkaFront;
-import io.raftlog.broker.request.Handlers;
-import io.raftlog.broker.schedule.NodeThreads;
+import io.raftlog.broker.listener.grpc.GrpcFront;
+import io.raftlog.broker.listener.grpc.PeerService;
+import io.raftlog.broker.listener.grpc.SeedService;
+import io.raftlog.broker.listener.http.HttpFront;
+import io.raftlog.broker.listener.kafka.KafkaBackend;
+import io.raftlog.broker.listener.kafka.KafkaFront;
+import io.raftlog.broker.runtime.NodeThreads;
 import io.raftlog.broker.space.OpenFileLimit;
 import io.raftlog.format.NewerCommandException;
 import io.raftlog.log.disk.NewerFormatException;

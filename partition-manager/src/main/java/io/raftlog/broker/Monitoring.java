@@ -1,15 +1,15 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.api.Handlers;
+import io.raftlog.broker.api.ServingGate;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.group.GroupHandlers;
-import io.raftlog.broker.http.HttpAnswer;
-import io.raftlog.broker.http.HttpFront;
+import io.raftlog.broker.listener.http.HttpAnswer;
+import io.raftlog.broker.listener.http.HttpFront;
 import io.raftlog.broker.metrics.MetricsPage;
 import io.raftlog.broker.metrics.NodeMetrics;
-import io.raftlog.broker.request.Handlers;
-import io.raftlog.broker.request.ServingGate;
-import io.raftlog.broker.schedule.Resources;
+import io.raftlog.broker.runtime.Resources;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.protocol.Refusal;
 import java.util.Optional;

@@ -1,14 +1,14 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.cluster.leadership.LeadershipHandover;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.group.hosted.HostedGroups;
 import io.raftlog.broker.halt.HaltNote;
 import io.raftlog.broker.halt.HaltNotes;
 import io.raftlog.broker.halt.NotedHalt;
-import io.raftlog.broker.http.HttpFront;
-import io.raftlog.broker.leadership.LeadershipHandover;
-import io.raftlog.broker.schedule.Resources;
+import io.raftlog.broker.listener.http.HttpFront;
+import io.raftlog.broker.runtime.Resources;
 import io.raftlog.broker.storage.HaltHistory;
 import io.raftlog.broker.storage.LogMaintenance;
 import io.raftlog.model.NodeAddress;

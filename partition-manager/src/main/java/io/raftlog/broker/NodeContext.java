@@ -1,11 +1,11 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.api.NodeMeter;
+import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
-import io.raftlog.broker.liveness.ClusterClock;
-import io.raftlog.broker.request.NodeMeter;
-import io.raftlog.broker.schedule.NodeThreads;
-import io.raftlog.broker.schedule.Resources;
+import io.raftlog.broker.runtime.NodeThreads;
+import io.raftlog.broker.runtime.Resources;
 import io.raftlog.metadata.LatestMetadata;
 import java.time.InstantSource;
 import java.util.Optional;

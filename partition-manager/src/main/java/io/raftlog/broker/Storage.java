@@ -1,9 +1,9 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.api.StatusNotice;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.halt.HaltNotes;
-import io.raftlog.broker.request.StatusNotice;
 import io.raftlog.broker.space.DiskSpaceGuard;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.broker.storage.DiskSpace;

@@ -3,7 +3,7 @@ package io.raftlog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftlog.broker.request.MemoryNode;
+import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.model.NodeAddress;
 import java.io.IOException;
 import java.nio.ByteBuffer;

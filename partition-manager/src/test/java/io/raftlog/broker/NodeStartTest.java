@@ -3,10 +3,10 @@ package io.raftlog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.halt.HaltNotes;
-import io.raftlog.broker.placement.HostedMetadataGroup;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.net.InetAddress;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import io.raftlog.broker.placement.HostedMetadataGroup;
+import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.GetMetadataRequest;
 import io.raftlog.protocol.v1.PartitionId;

@@ -2,7 +2,7 @@ package io.raftlog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.liveness.MetadataFreshness;
+import io.raftlog.broker.cluster.liveness.MetadataFreshness;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;

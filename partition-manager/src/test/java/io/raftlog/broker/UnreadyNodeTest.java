@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
-import io.raftlog.broker.placement.HostedMetadataGroup;
+import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.protocol.v1.Heartbeat;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.protocol.v1.PeerGrpc;

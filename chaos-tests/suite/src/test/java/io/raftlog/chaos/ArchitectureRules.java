@@ -98,7 +98,7 @@ class ArchitectureRules {
                 .that()
                 .resideOutsideOfPackages(
                         "io.raftlog.broker.group.hosted..",
-                        "io.raftlog.broker.kafka..",
+                        "io.raftlog.broker.listener.kafka..",
                         "io.raftlog.tools.bench.kafka..",
                         "io.raftlog.tools.verify.kafka..")
                 .should()
@@ -125,9 +125,9 @@ class ArchitectureRules {
         noClasses()
                 .that()
                 .resideOutsideOfPackages(
-                        "io.raftlog.broker.grpc..",
-                        "io.raftlog.broker.kafka..",
-                        "io.raftlog.broker.network..",
+                        "io.raftlog.broker.listener.grpc..",
+                        "io.raftlog.broker.listener.kafka..",
+                        "io.raftlog.broker.listener.network..",
                         "io.raftlog.client.routing..",
                         "io.raftlog.protocol.v1..")
                 .should()

@@ -1,7 +1,7 @@
 package io.raftlog.broker.group;
 
-import io.raftlog.broker.request.Answer;
-import io.raftlog.broker.request.OffsetPosition;
+import io.raftlog.broker.api.Answer;
+import io.raftlog.broker.api.OffsetPosition;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
 import java.util.Map;

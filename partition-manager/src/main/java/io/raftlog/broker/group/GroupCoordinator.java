@@ -1,5 +1,6 @@
 package io.raftlog.broker.group;
 
+import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.group.ConsumerGroupInfo.Description;
 import io.raftlog.broker.group.ConsumerGroupInfo.Listed;
 import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
@@ -11,7 +12,6 @@ import io.raftlog.broker.group.GroupOffsets.Commit;
 import io.raftlog.broker.group.GroupOffsets.Committed;
 import io.raftlog.broker.group.GroupOffsets.PastReset;
 import io.raftlog.broker.group.GroupOffsets.Reset;
-import io.raftlog.broker.request.Answer;
 import io.raftlog.model.PartitionId;
 import java.time.Duration;
 import java.util.Collection;

@@ -1,5 +1,7 @@
 package io.raftlog.broker.group;
 
+import io.raftlog.broker.api.Answer;
+import io.raftlog.broker.api.OffsetPosition;
 import io.raftlog.broker.group.ConsumerGroupInfo.Description;
 import io.raftlog.broker.group.ConsumerGroupInfo.Listed;
 import io.raftlog.broker.group.ConsumerGroupInfo.Member;
@@ -7,8 +9,6 @@ import io.raftlog.broker.group.ConsumerGroupInfo.State;
 import io.raftlog.broker.group.GroupHeartbeats.Progress;
 import io.raftlog.broker.group.GroupOffsets.AllOffsets;
 import io.raftlog.broker.group.GroupOffsets.Offset;
-import io.raftlog.broker.request.Answer;
-import io.raftlog.broker.request.OffsetPosition;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.model.PartitionId;

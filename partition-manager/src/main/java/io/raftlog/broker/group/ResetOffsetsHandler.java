@@ -1,5 +1,7 @@
 package io.raftlog.broker.group;
 
+import io.raftlog.broker.api.Answer;
+import io.raftlog.broker.api.OffsetPosition;
 import io.raftlog.broker.group.ConsumerGroupInfo.Description;
 import io.raftlog.broker.group.GroupHeartbeats.Origin;
 import io.raftlog.broker.group.GroupOffsets.AllOffsets;
@@ -7,8 +9,6 @@ import io.raftlog.broker.group.GroupOffsets.Committed;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.GroupOffsets.PastReset;
 import io.raftlog.broker.group.GroupOffsets.Reset;
-import io.raftlog.broker.request.Answer;
-import io.raftlog.broker.request.OffsetPosition;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica.TimedOffset;

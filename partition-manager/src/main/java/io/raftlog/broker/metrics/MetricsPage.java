@@ -1,11 +1,11 @@
 package io.raftlog.broker.metrics;
 
+import io.raftlog.broker.api.Answer;
+import io.raftlog.broker.api.ClusterStatus;
+import io.raftlog.broker.api.Handlers;
+import io.raftlog.broker.api.LocalNodeStatus;
 import io.raftlog.broker.group.GroupHandlers;
-import io.raftlog.broker.http.HttpAnswer;
-import io.raftlog.broker.request.Answer;
-import io.raftlog.broker.request.ClusterStatus;
-import io.raftlog.broker.request.Handlers;
-import io.raftlog.broker.request.LocalNodeStatus;
+import io.raftlog.broker.listener.http.HttpAnswer;
 import io.raftlog.broker.space.DiskSpaceGuard;
 import java.time.Duration;
 import java.util.List;

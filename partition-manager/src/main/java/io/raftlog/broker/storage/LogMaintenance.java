@@ -1,7 +1,7 @@
 package io.raftlog.broker.storage;
 
 import io.raftlog.broker.config.NodeConfig;
-import io.raftlog.broker.schedule.PeriodicTask;
+import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.log.Throttle;
 import io.raftlog.log.compaction.LogCleaner;
 import io.raftlog.metadata.LatestMetadata;

@@ -1,7 +1,7 @@
 package io.raftlog.broker.storage;
 
-import io.raftlog.broker.grpc.GrpcSeedSource;
-import io.raftlog.broker.grpc.SeedService;
+import io.raftlog.broker.listener.grpc.GrpcSeedSource;
+import io.raftlog.broker.listener.grpc.SeedService;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.log.Throttle;
 import io.raftlog.metadata.LatestMetadata;

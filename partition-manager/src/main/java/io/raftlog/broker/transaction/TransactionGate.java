@@ -1,8 +1,8 @@
 package io.raftlog.broker.transaction;
 
-import io.raftlog.broker.request.Answer;
-import io.raftlog.broker.request.ProduceHandler;
-import io.raftlog.broker.request.RequestTimer;
+import io.raftlog.broker.api.Answer;
+import io.raftlog.broker.api.ProduceHandler;
+import io.raftlog.broker.api.RequestTimer;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Phase;

@@ -2,9 +2,9 @@ package io.raftlog.broker.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.request.MemoryNode;
-import io.raftlog.broker.request.MemoryPartition;
-import io.raftlog.broker.request.MetadataGroup;
+import io.raftlog.broker.api.MemoryNode;
+import io.raftlog.broker.api.MemoryPartition;
+import io.raftlog.broker.api.MetadataGroup;
 import io.raftlog.metadata.MemoryGroupLog;
 import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataReply;

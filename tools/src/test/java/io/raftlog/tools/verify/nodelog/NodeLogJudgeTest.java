@@ -242,7 +242,7 @@ class NodeLogJudgeTest {
     static Stream<String> defects() {
         return records(TWO_APPENDS_AT_ONCE + """
 
-                2026-11-21T03:41:36.000Z ERROR [raftlog-liveness] i.r.broker.liveness.Liveness: the failure detector failed
+                2026-11-21T03:41:36.000Z ERROR [raftlog-liveness] i.r.b.c.liveness.Liveness: the failure detector failed
                 java.util.concurrent.RejectedExecutionException: closed
 
                 2026-11-21T03:41:36.000Z WARN  [n1@peer-calls-1] i.raftlog.raft.transport.Peers: no reply
@@ -282,7 +282,7 @@ class NodeLogJudgeTest {
 
     static Stream<String> harmless() {
         return records("""
-                2026-11-21T03:41:36.884Z WARN  [raftlog-liveness] i.r.broker.liveness.Liveness: suspects node 3: no heartbeat for 609 ms
+                2026-11-21T03:41:36.884Z WARN  [raftlog-liveness] i.r.b.c.liveness.Liveness: suspects node 3: no heartbeat for 609 ms
 
                 2026-11-21T03:41:36.903Z WARN  [x] o.a.r.s.RaftServer$Division: n3-LeaderStateImpl: Failed to step down for term 126
                 java.io.IOException: No space left on device

@@ -1,0 +1,42 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.AppendResult;
+import io.raftlog.protocol.ErrorCode;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Bugs of appending for Kafka's producers. */
+public final class ProduceBugs {
+    /** So low that the partition of a single node with a fast disk gets busy, too. */
+    private static final long BUSY_BYTES = 1 << 20;
+
+    private static final Map<PartitionId, AtomicLong> PENDING_BYTES = new ConcurrentHashMap<>();
+
+    private ProduceBugs() {}
+
+    /** Treats them like producers with sequence numbers: refuses batches while the partition is busy, and takes later ones. */
+    public static List<CompletableFuture<Answer<AppendResult.Appended>>> refusedIfBusy(
+            ProduceHandler handler, PartitionId id, List<ByteBuffer> batches, AppendOrder order) {
+        AtomicLong pending = PENDING_BYTES.computeIfAbsent(id, first -> new AtomicLong());
+        List<CompletableFuture<Answer<AppendResult.Appended>>> answers = new ArrayList<>();
+        for (ByteBuffer batch : batches) {
+            int bytes = batch.remaining();
+            if (pending.get() > 0 && pending.get() + bytes > BUSY_BYTES) {
+                answers.add(CompletableFuture.completedFuture(
+                        Answer.refused(ErrorCode.BUSY, pending + " bytes are waiting to be replicated", "")));
+            } else {
+                pending.addAndGet(bytes);
+                answers.add(handler.handle(id, List.of(batch))
+                        .get(0)
+                        .whenComplete((answer, failure) -> pending.addAndGet(-bytes)));
+            }
+        }
+        return answers;
+    }
+}

@@ -1,0 +1,27 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.Isolation;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * A request for records of one or more partitions.
+ *
+ * <p>Immutable.
+ *
+ * @param maxWait how long to wait for {@code minBytes}
+ * @param maxBytes of the response; exceeded if the first batch alone is larger
+ */
+public record FetchRequest(Duration maxWait, int minBytes, int maxBytes, List<Target> targets, Isolation isolation) {
+    /** Reads uncommitted records, too. */
+    public FetchRequest(Duration maxWait, int minBytes, int maxBytes, List<Target> targets) {
+        this(maxWait, minBytes, maxBytes, targets, Isolation.READ_UNCOMMITTED);
+    }
+
+    public record Target(PartitionId partition, long offset, int maxBytes) {}
+
+    public FetchRequest {
+        targets = List.copyOf(targets);
+    }
+}

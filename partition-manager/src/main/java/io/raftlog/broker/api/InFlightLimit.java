@@ -1,0 +1,49 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Limits the unanswered bytes of raftlog's own producers, on the node and in each partition. They pause when they are refused,
+ * and their sequence numbers keep later batches from overtaking.
+ *
+ * <p>Thread-safe.
+ */
+final class InFlightLimit {
+    /** So that one slow partition does not take the whole node's share. */
+    private static final long MAX_PARTITION_BYTES = 16 << 20;
+
+    private final ByteBudget node;
+    private final Map<PartitionId, Long> partitions = new HashMap<>();
+
+    InFlightLimit(long maxNodeBytes) {
+        node = new ByteBudget(maxNodeBytes);
+    }
+
+    /** Reserves {@code bytes}, or returns why not. Where nothing is reserved yet, more than the limit is allowed. */
+    synchronized Optional<Refusal> tryAcquire(PartitionId partition, long bytes) {
+        long pending = partitions.getOrDefault(partition, 0L);
+        if (pending > 0 && pending + bytes > MAX_PARTITION_BYTES) {
+            return Optional.of(Refusal.of(
+                    ErrorCode.BUSY,
+                    pending + " bytes are waiting to be replicated, the limit is " + MAX_PARTITION_BYTES));
+        }
+        if (!node.tryTake(bytes)) {
+            return Optional.of(new Refusal(
+                    ErrorCode.BUSY,
+                    "this node holds as many unanswered bytes of producers as it may",
+                    "try again shortly; the limit is max.in.flight.bytes"));
+        }
+        partitions.put(partition, pending + bytes);
+        return Optional.empty();
+    }
+
+    synchronized void release(PartitionId partition, long bytes) {
+        node.giveBack(bytes);
+        partitions.computeIfPresent(partition, (id, pending) -> pending == bytes ? null : pending - bytes);
+    }
+}

@@ -1,0 +1,25 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.metadata.MetadataCommand;
+import io.raftlog.metadata.MetadataReply;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Access to the metadata group, on whichever node it has its leader.
+ *
+ * <p>Thread-safe.
+ */
+public interface MetadataGroup {
+    /** How long a change may take before its outcome is reported as unknown. */
+    Duration TIMEOUT = Duration.ofSeconds(10);
+
+    /**
+     * Proposes a command until it is answered or a deadline passes. After any failure except {@link
+     * io.raftlog.raft.ProposalRejectedException} the outcome is unknown.
+     */
+    CompletableFuture<MetadataReply> propose(MetadataCommand command);
+
+    /** 0 if unknown. */
+    int leaderId();
+}

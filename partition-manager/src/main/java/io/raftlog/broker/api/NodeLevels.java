@@ -1,0 +1,33 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.metadata.MetadataCommand;
+import io.raftlog.metadata.MetadataImage;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * The cluster levels that the nodes can do.
+ *
+ * <p>Thread-safe.
+ *
+ * @param newest the highest level of a node; 0 if it is not heard
+ */
+public record NodeLevels(IntUnaryOperator newest) {
+    /** The registered nodes that can do this level. */
+    Set<Integer> able(MetadataImage image, int level) {
+        return image.nodes().keySet().stream()
+                .filter(node -> newest.applyAsInt(node) >= level)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** The command that raises the cluster by one level; empty unless every node can do that level. */
+    public Optional<MetadataCommand.RaiseLevel> next(MetadataImage image) {
+        int next = image.level() + 1;
+        Set<Integer> able = able(image, next);
+        return !able.isEmpty() && able.equals(image.nodes().keySet())
+                ? Optional.of(new MetadataCommand.RaiseLevel(next, able))
+                : Optional.empty();
+    }
+}

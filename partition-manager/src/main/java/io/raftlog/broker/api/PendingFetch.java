@@ -1,0 +1,108 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.log.StoredBatches;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+
+/**
+ * One fetch until it is answered: looks for records, and if there are too few bytes, waits for a high watermark to advance
+ * and looks again. Records are read only once there are enough.
+ *
+ * <p>Its rounds run one at a time on the executor. A high watermark, the timer or a cancellation may end the wait from
+ * any thread.
+ */
+final class PendingFetch<B> {
+    private final FetchRequest request;
+    private final FetchRound.Order order;
+    private final Routing routing;
+    private final Function<FetchReply<StoredBatches>, FetchReply<B>> delivery;
+    private final Executor executor;
+    private final CompletableFuture<FetchReply<B>> reply = new CompletableFuture<>();
+    private volatile boolean expired;
+    private volatile Runnable wake = () -> {};
+
+    /**
+     * @param delivery makes the reply from what was found, on the executor
+     */
+    PendingFetch(
+            FetchRequest request,
+            FetchRound.Order order,
+            Routing routing,
+            Function<FetchReply<StoredBatches>, FetchReply<B>> delivery,
+            Executor executor) {
+        this.request = request;
+        this.order = order;
+        this.routing = routing;
+        this.delivery = delivery;
+        this.executor = executor;
+    }
+
+    CompletableFuture<FetchReply<B>> start(RequestTimer timer) {
+        if (request.maxWait().isZero()) {
+            expired = true;
+        } else {
+            RequestTimer.Alarm alarm = timer.after(request.maxWait(), () -> {
+                expired = true;
+                wake.run();
+            });
+            reply.whenComplete((done, failure) -> {
+                alarm.cancel();
+                wake.run();
+            });
+        }
+        executor.execute(this::look);
+        return reply;
+    }
+
+    private void look() {
+        if (reply.isDone()) {
+            return;
+        }
+        FetchRound round = new FetchRound(request, order, routing);
+        try {
+            round.look();
+        } catch (RuntimeException | Error e) {
+            round.close();
+            reply.completeExceptionally(e);
+            return;
+        }
+        if (expired || round.refused() || round.bytes() >= request.minBytes()) {
+            finish(round);
+        } else {
+            round.close();
+            await(round.watermarksMoved());
+        }
+    }
+
+    private void finish(FetchRound round) {
+        CompletableFuture<List<FetchReply.Fetched<StoredBatches>>> answers = round.answers();
+        Executor here = answers.isDone() ? Runnable::run : executor;
+        answers.thenApplyAsync(all -> delivery.apply(new FetchReply<>(all, round::close)), here)
+                .whenComplete((ready, failure) -> {
+                    if (failure != null) {
+                        round.close();
+                        reply.completeExceptionally(failure);
+                    } else if (!reply.complete(ready)) {
+                        ready.close();
+                    }
+                });
+    }
+
+    private void await(List<CompletableFuture<Void>> watermarks) {
+        AtomicBoolean woken = new AtomicBoolean();
+        Runnable wakeOnce = () -> {
+            if (woken.compareAndSet(false, true)) {
+                watermarks.forEach(moved -> moved.cancel(false));
+                executor.execute(this::look);
+            }
+        };
+        wake = wakeOnce;
+        watermarks.forEach(moved -> moved.whenComplete((done, failure) -> wakeOnce.run()));
+        if (expired || reply.isDone()) {
+            wakeOnce.run();
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Whether this node accepts requests: only once its metadata is up to date, and no longer when it stops.
+ *
+ * <p>Thread-safe.
+ */
+public final class ServingGate {
+    private enum Phase {
+        STARTING,
+        SERVING,
+        STOPPING
+    }
+
+    private final Supplier<List<StatusNotice>> notices;
+    private volatile Phase phase = Phase.STARTING;
+
+    public ServingGate() {
+        this(List::of);
+    }
+
+    /** @param notices what the node reports in its status; while it starts, they say what it waits for */
+    public ServingGate(Supplier<List<StatusNotice>> notices) {
+        this.notices = notices;
+    }
+
+    /** The metadata is up to date. Has no effect after {@link #stop}. */
+    public synchronized void open() {
+        if (phase == Phase.STARTING) {
+            phase = Phase.SERVING;
+        }
+    }
+
+    public synchronized void stop() {
+        phase = Phase.STOPPING;
+    }
+
+    /** Why a request must be refused now; empty if it may proceed. */
+    public Optional<Refusal> refusal() {
+        return switch (phase) {
+            case SERVING -> Optional.empty();
+            case STARTING -> Optional.of(starting());
+            case STOPPING ->
+                Optional.of(
+                        new Refusal(ErrorCode.NOT_READY, "the node is stopping", "ask another node of the cluster"));
+        };
+    }
+
+    private Refusal starting() {
+        return notices.get().stream()
+                .filter(notice -> !notice.over())
+                .findFirst()
+                .map(notice ->
+                        new Refusal(ErrorCode.NOT_READY, "the node is starting: " + notice.message(), notice.hint()))
+                .orElse(new Refusal(
+                        ErrorCode.NOT_READY,
+                        "the node is starting: its metadata has not caught up",
+                        "try again shortly, or see why: raftlog cluster health"));
+    }
+}

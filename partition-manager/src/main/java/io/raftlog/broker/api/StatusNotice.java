@@ -1,0 +1,13 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.protocol.ErrorCode;
+
+/**
+ * Something an operator should know about this node, besides the states of its replicas.
+ *
+ * <p>Immutable.
+ *
+ * @param hint what to do next, a command if there is one; may be empty
+ * @param over whether it reports something past that needs no action
+ */
+public record StatusNotice(ErrorCode code, String message, String hint, boolean over) {}

@@ -1,0 +1,90 @@
+package io.raftlog.broker.cluster.leadership;
+
+import io.raftlog.broker.space.OpenFileLimit;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.raft.RaftGroupMembership;
+import io.raftlog.raft.RaftGroupStatus;
+import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.RemoteGroupState;
+import io.raftlog.raft.ReplicaHistory;
+import io.raftlog.raft.host.RaftHost;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntPredicate;
+
+/**
+ * The groups of a Raft host.
+ *
+ * <p>Thread-safe.
+ *
+ * @param ownAddress where other nodes reach this one's Raft port
+ * @param isRunningPeer whether a node is another one, and may lead
+ */
+public record HostGroups(RaftHost host, NodeAddress ownAddress, IntPredicate isRunningPeer) implements RaftGroups {
+    @Override
+    public void add(UUID groupId, List<RaftMember> members, ReplicaHistory history) throws IOException {
+        OpenFileLimit.now().requireRoomForReplica();
+        host.addGroup(groupId, members, history);
+        if (history == ReplicaHistory.NEW && isRunningPeer.test(members.get(0).nodeId())) {
+            host.yieldFirstElection(groupId);
+        }
+    }
+
+    @Override
+    public void join(UUID groupId, List<RaftMember> voters) throws IOException {
+        OpenFileLimit.now().requireRoomForReplica();
+        host.joinGroup(groupId, voters, ownAddress);
+    }
+
+    @Override
+    public void remove(UUID groupId) throws IOException {
+        host.removeGroup(groupId);
+    }
+
+    @Override
+    public Set<UUID> open() {
+        return host.groups();
+    }
+
+    @Override
+    public Map<UUID, String> quarantined() {
+        return host.quarantined();
+    }
+
+    @Override
+    public Optional<RaftGroupStatus> status(UUID groupId) {
+        return host.status(groupId);
+    }
+
+    @Override
+    public Optional<RaftGroupMembership> membership(UUID groupId) {
+        return host.membership(groupId);
+    }
+
+    @Override
+    public boolean isOpenOn(UUID groupId, RaftMember node) {
+        RemoteGroupState seen = host.peers().look(groupId, node);
+        return seen == RemoteGroupState.EMPTY || seen == RemoteGroupState.WRITTEN;
+    }
+
+    @Override
+    public CompletableFuture<Void> setMembers(UUID groupId, List<RaftMember> voters) {
+        return host.setMembers(groupId, voters);
+    }
+
+    @Override
+    public CompletableFuture<Void> resign(UUID groupId) {
+        return host.resign(groupId);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> transferLeadership(UUID groupId, int toNodeId, Duration timeout) {
+        return host.transferLeadership(groupId, toNodeId, timeout);
+    }
+}

@@ -1,0 +1,33 @@
+package io.raftlog.broker.cluster.leadership;
+
+import io.raftlog.broker.cluster.liveness.ElectableReplica;
+import io.raftlog.broker.cluster.liveness.Liveness;
+import io.raftlog.raft.ReplicaPosition;
+import io.raftlog.raft.host.RaftHost;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * The replicas of a Raft host, as the failure detector needs them. The metadata group comes before the partitions.
+ *
+ * <p>Thread-safe.
+ */
+public record HostReplicas(RaftHost host, UUID metadataGroup) implements Liveness.Replicas {
+    @Override
+    public List<ElectableReplica> all() {
+        List<ReplicaPosition> standings = host.positions();
+        List<ElectableReplica> replicas = new ArrayList<>(standings.size());
+        for (ReplicaPosition each : standings) {
+            boolean first = each.group().equals(metadataGroup);
+            replicas.add(new ElectableReplica(each.group(), each.leaderId(), each.voters(), each.last(), first));
+        }
+        return replicas;
+    }
+
+    @Override
+    public boolean startElection(UUID group) throws IOException {
+        return host.startElection(group);
+    }
+}

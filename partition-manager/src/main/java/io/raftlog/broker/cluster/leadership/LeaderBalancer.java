@@ -1,0 +1,150 @@
+package io.raftlog.broker.cluster.leadership;
+
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.model.PartitionId;
+import io.raftlog.raft.RaftGroupStatus;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.IntPredicate;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Transfers leadership of the partitions that this node leads to their preferred leaders, one at a time, as soon as
+ * these are alive and caught up. This spreads the leaders again after topics were created and after nodes came back.
+ *
+ * <p>Confined to one thread.
+ */
+public final class LeaderBalancer {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderBalancer.class);
+    /** The group takes no writes during a transfer, so the timeout is short. */
+    private static final Duration TRANSFER = Duration.ofSeconds(1);
+    /** A node that is about to stop has just handed its leadership over, and must not get it back. */
+    private static final int PASSES_TO_WATCH = 3;
+
+    private static final int PASSES_TO_REST_AFTER_FAILURE = 10;
+    /** A node that returns leadership within so many passes is probably about to stop: it gets none for a while. */
+    private static final int PASSES_TO_COME_BACK = 30;
+
+    private static final int PASSES_TO_REST_AFTER_RETURN = 60;
+
+    private final int nodeId;
+    private final Supplier<MetadataImage> images;
+    private final RaftGroups groups;
+    private final Duration heardWithin;
+    private final IntPredicate mayLead;
+    private final Consumer<PartitionId> nudge;
+    /** For how many passes in a row a partition's preferred leader could have taken over; below 0 during a pause. */
+    private final Map<UUID, Integer> watched = new HashMap<>();
+    /** How many passes ago the leadership of a partition was transferred. */
+    private final Map<UUID, Integer> givenAway = new HashMap<>();
+    /** The high watermark of each partition at the last pass. */
+    private final Map<UUID, Long> committed = new HashMap<>();
+
+    /**
+     * @param heardWithin a follower counts as alive if it answered within this time
+     * @param mayLead nodes that may get leadership
+     * @param nudge appends an entry without effect to a partition
+     */
+    public LeaderBalancer(
+            int nodeId,
+            Supplier<MetadataImage> images,
+            RaftGroups groups,
+            Duration heardWithin,
+            IntPredicate mayLead,
+            Consumer<PartitionId> nudge) {
+        this.nodeId = nodeId;
+        this.images = images;
+        this.groups = groups;
+        this.heardWithin = heardWithin;
+        this.mayLead = mayLead;
+        this.nudge = nudge;
+    }
+
+    /** Checks every partition. Ends with the first transfer that fails. */
+    public void pass() throws InterruptedException {
+        Set<UUID> open = groups.open();
+        watched.keySet().retainAll(open);
+        committed.keySet().retainAll(open);
+        givenAway.replaceAll((group, passes) -> passes + 1);
+        givenAway.values().removeIf(passes -> passes > PASSES_TO_COME_BACK);
+        for (RegisteredTopic topic : images.get().topics().values()) {
+            for (int partition = 0; partition < topic.partitions().size(); partition++) {
+                int preferred = topic.partitions().get(partition).preferredLeader();
+                PartitionId id = topic.partitionId(partition);
+                if (isMoving(id, preferred) || !mayTakeOver(id, preferred)) {
+                    watched.remove(id.asUuid());
+                } else if (givenAway.remove(id.asUuid()) != null) {
+                    watched.put(id.asUuid(), -PASSES_TO_REST_AFTER_RETURN);
+                } else if (watched.merge(id.asUuid(), 1, Integer::sum) >= PASSES_TO_WATCH) {
+                    watched.remove(id.asUuid());
+                    if (!transfer(id.asUuid(), preferred, topic.name() + "/" + partition)) {
+                        watched.put(id.asUuid(), -PASSES_TO_REST_AFTER_FAILURE);
+                        return;
+                    }
+                }
+            }
+        }
+    }
+
+    /**
+     * A replica that is being removed must not get leadership back, and one that is being added may have no vote yet.
+     */
+    private boolean isMoving(PartitionId id, int preferred) {
+        return images.get()
+                .membership()
+                .reassignment(id)
+                .filter(underWay -> underWay.involves(preferred))
+                .isPresent();
+    }
+
+    /** Whether this node leads a partition whose preferred leader could take over. */
+    private boolean mayTakeOver(PartitionId id, int preferred) {
+        if (preferred == nodeId || !mayLead.test(preferred)) {
+            // Reading a group's status costs a hundred times as much.
+            return false;
+        }
+        RaftGroupStatus status = groups.status(id.asUuid()).orElse(null);
+        if (status == null || !status.leaderReady()) {
+            return false;
+        }
+        Long committedBefore = committed.put(id.asUuid(), status.commitIndex());
+        boolean idle = committedBefore != null && committedBefore == status.commitIndex();
+        boolean behind = status.followers().stream()
+                .anyMatch(follower -> follower.nodeId() == preferred && follower.entriesBehind() > 0);
+        if (idle && behind) {
+            // A leader learns a follower's position from answers to entries only, not from heartbeats (Ratis). Without
+            // an entry, a follower that came back to an idle group would look as if it lagged for ever.
+            nudge.accept(id);
+            return false;
+        }
+        return TransferTargets.caughtUp(status, heardWithin).anyMatch(follower -> follower.nodeId() == preferred);
+    }
+
+    private boolean transfer(UUID group, int preferred, String name) throws InterruptedException {
+        String reason = "the transfer was refused";
+        try {
+            if (groups.transferLeadership(group, preferred, TRANSFER)
+                    .get(2 * TRANSFER.toMillis(), TimeUnit.MILLISECONDS)) {
+                LOG.info("transferred leadership of {} to node {}, its preferred leader", name, preferred);
+                givenAway.put(group, 0);
+                return true;
+            }
+        } catch (ExecutionException e) {
+            reason = String.valueOf(e.getCause());
+        } catch (TimeoutException e) {
+            reason = "no answer in time";
+        }
+        LOG.info("cannot transfer leadership of {} to node {}: {}", name, preferred, reason);
+        return false;
+    }
+}

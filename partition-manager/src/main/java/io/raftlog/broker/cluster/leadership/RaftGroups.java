@@ -1,0 +1,46 @@
+package io.raftlog.broker.cluster.leadership;
+
+import io.raftlog.raft.RaftGroupMembership;
+import io.raftlog.raft.RaftGroupStatus;
+import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.ReplicaHistory;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The Raft groups of this node, as its background tasks need them; see {@link io.raftlog.raft.host.RaftHost}.
+ *
+ * <p>Thread-safe.
+ */
+public interface RaftGroups {
+    /** @param history what is known of this node's replica: one that held entries is not opened empty */
+    void add(UUID groupId, List<RaftMember> members, ReplicaHistory history) throws IOException;
+
+    void join(UUID groupId, List<RaftMember> voters) throws IOException;
+
+    void remove(UUID groupId) throws IOException;
+
+    Set<UUID> open();
+
+    /** The groups that are not opened because they are quarantined, with the reason. */
+    Map<UUID, String> quarantined();
+
+    Optional<RaftGroupStatus> status(UUID groupId);
+
+    Optional<RaftGroupMembership> membership(UUID groupId);
+
+    /** Asks another node whether it has a group open; may take seconds. */
+    boolean isOpenOn(UUID groupId, RaftMember node);
+
+    CompletableFuture<Void> setMembers(UUID groupId, List<RaftMember> voters);
+
+    CompletableFuture<Void> resign(UUID groupId);
+
+    CompletableFuture<Boolean> transferLeadership(UUID groupId, int toNodeId, Duration timeout);
+}

@@ -1,0 +1,82 @@
+package io.raftlog.broker.cluster.liveness;
+
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * The time of day as most nodes of the cluster see it. Deleting records by age must not depend on one clock, which may
+ * jump. This is the median of this node's clock and the clocks in the other nodes' last heartbeats; of the two in the
+ * middle, the earlier one. So it lies between correct clocks as long as a majority of them is correct, and no node
+ * deletes early.
+ *
+ * <p>Thread-safe.
+ */
+public final class ClusterClock implements InstantSource {
+    private final InstantSource own;
+    private final LongSupplier nanoTime;
+    /** By node: its time of day at this node's monotonic time zero. */
+    private final Map<Integer, Long> others = new HashMap<>();
+
+    public ClusterClock(InstantSource own, LongSupplier nanoTime) {
+        this.own = own;
+        this.nanoTime = nanoTime;
+    }
+
+    /** This node's own clock, as its heartbeats carry it. */
+    public long ownMillis() {
+        return own.millis();
+    }
+
+    /** Called when a node has sent its time of day. */
+    synchronized void told(int node, long timeMs) {
+        others.put(node, timeMs - upMs());
+    }
+
+    /** Forgets all nodes but these. */
+    synchronized void retain(Set<Integer> nodes) {
+        others.keySet().retainAll(nodes);
+    }
+
+    @Override
+    public Instant instant() {
+        return Instant.ofEpochMilli(millis());
+    }
+
+    @Override
+    public long millis() {
+        long[] clocks = clocks();
+        return clocks[(clocks.length - 1) / 2];
+    }
+
+    /**
+     * As {@link #millis}, but the later one of the two in the middle. For refusing records with timestamps in the
+     * future: no node refuses what another node's clock allows.
+     */
+    public long laterMillis() {
+        long[] clocks = clocks();
+        return clocks[clocks.length / 2];
+    }
+
+    /** What all clocks show now, the earliest first. */
+    private synchronized long[] clocks() {
+        long upMs = upMs();
+        long[] clocks = new long[others.size() + 1];
+        int at = 0;
+        for (long other : others.values()) {
+            clocks[at++] = other + upMs;
+        }
+        clocks[at] = own.millis();
+        Arrays.sort(clocks);
+        return clocks;
+    }
+
+    private long upMs() {
+        return TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong());
+    }
+}

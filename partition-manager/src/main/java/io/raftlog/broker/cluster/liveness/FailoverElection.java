@@ -1,0 +1,257 @@
+package io.raftlog.broker.cluster.liveness;
+
+import io.raftlog.broker.cluster.liveness.PreVoteRequest.Candidacy;
+import io.raftlog.broker.cluster.liveness.PreVoteResponse.PreVote;
+import io.raftlog.raft.ElectionTimeoutMargin;
+import io.raftlog.raft.EntryPosition;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Elects new leaders for the groups that a suspected node led, before the Raft election timeout.
+ *
+ * <p>A split vote costs time, so only the best candidate of each group starts an election: the replica with the longest
+ * Raft log, and among equals one chosen by a hash, which spreads the groups over the remaining nodes. A candidate
+ * requests pre-votes from all others, for all groups in one message. A node grants its pre-vote to a better candidate,
+ * and then starts no election itself for a while. If the group still has no leader after that, all of this is repeated,
+ * after pauses that grow. Pre-votes only choose the candidate. What makes the election safe is Raft's own vote (Raft
+ * §5.2, §5.4.1).
+ *
+ * <p>Pure: all input, the time included, comes as parameters. Confined to one thread.
+ */
+final class FailoverElection {
+    private static final int MAX_DOUBLINGS = 4;
+
+    private final int self;
+    private final int suspectId;
+    private final LivenessSettings settings;
+    private final Map<UUID, LeaderlessGroup> leaderless = new HashMap<>();
+    private Map<UUID, ElectableReplica> replicas = Map.of();
+
+    FailoverElection(int self, int suspectId, LivenessSettings settings) {
+        this.self = self;
+        this.suspectId = suspectId;
+        this.settings = settings;
+    }
+
+    /** A group whose leader is suspected. */
+    private static final class LeaderlessGroup {
+        private final boolean urgent;
+        private ElectableReplica replica;
+        private long logUnchangedSinceMs;
+        private long nextPreVoteAtMs;
+        /** When another node first said that it is the better candidate; null if none does. */
+        private @Nullable Long deferredSinceMs;
+
+        private long grantValidUntilMs;
+        /** Whether the pre-vote went to a better candidate, and not to one that only overrode this node. */
+        private boolean grantedToBetterCandidate;
+
+        private long candidateUntilMs;
+        private int attempts;
+        private long backoffUntilMs;
+
+        LeaderlessGroup(ElectableReplica replica, long nowMs) {
+            this.urgent = replica.urgent();
+            this.replica = replica;
+            this.logUnchangedSinceMs = nowMs;
+        }
+
+        void observe(ElectableReplica now, long nowMs) {
+            if (!now.last().equals(replica.last())) {
+                logUnchangedSinceMs = nowMs;
+            }
+            replica = now;
+        }
+
+        /** Whether this node has neither granted its pre-vote nor started an election lately. */
+        boolean isIdle(long nowMs) {
+            return grantValidUntilMs <= nowMs && backoffUntilMs <= nowMs;
+        }
+
+        boolean mayRequestPreVotes(long nowMs) {
+            return isIdle(nowMs) && nextPreVoteAtMs <= nowMs;
+        }
+
+        /** Breaks the tie when two candidates have granted each other a pre-vote. */
+        boolean mayStartElection(long nowMs) {
+            return (grantValidUntilMs <= nowMs || !grantedToBetterCandidate) && backoffUntilMs <= nowMs;
+        }
+
+        /** The backoff grows with each failed attempt, so that other nodes can try. */
+        void startElection(long timeoutMs, long nowMs) {
+            candidateUntilMs = nowMs + timeoutMs;
+            backoffUntilMs = nowMs + (timeoutMs << Math.min(attempts, MAX_DOUBLINGS));
+            attempts++;
+        }
+    }
+
+    /** Updates the groups with the current state of this node's replicas. */
+    void observe(List<ElectableReplica> now, long nowMs) {
+        Map<UUID, ElectableReplica> seen = new HashMap<>();
+        for (ElectableReplica replica : now) {
+            seen.put(replica.group(), replica);
+            LeaderlessGroup leaderlessGroup = leaderless.get(replica.group());
+            if (hasOtherLeader(replica)) {
+                leaderless.remove(replica.group());
+            } else if (leaderlessGroup != null) {
+                leaderlessGroup.observe(replica, nowMs);
+            } else if (replica.leaderId() == suspectId) {
+                leaderless.put(replica.group(), new LeaderlessGroup(replica, nowMs));
+            }
+        }
+        leaderless.keySet().retainAll(seen.keySet());
+        replicas = seen;
+    }
+
+    /** Whether this node has nothing to decide: the group has another leader, or this replica has no vote. */
+    private boolean hasOtherLeader(ElectableReplica replica) {
+        boolean led = replica.leaderId() != 0 && replica.leaderId() != suspectId;
+        return led || !replica.voters().contains(self);
+    }
+
+    private long electionTimeoutMs() {
+        return settings.electionTimeoutMs() + ElectionTimeoutMargin.extraMs(leaderless.size());
+    }
+
+    /** Whether every group waits for an answer or an election. */
+    boolean isWaiting(long nowMs) {
+        return leaderless.values().stream().noneMatch(leaderlessGroup -> leaderlessGroup.mayRequestPreVotes(nowMs));
+    }
+
+    /** The groups for which to request pre-votes now, the most urgent first. */
+    List<Candidacy> preVotesToRequest(long nowMs) {
+        return leaderless.values().stream()
+                .filter(leaderlessGroup ->
+                        leaderlessGroup.mayRequestPreVotes(nowMs) && isLogStable(leaderlessGroup, nowMs))
+                .sorted(Comparator.comparing((LeaderlessGroup leaderlessGroup) -> !leaderlessGroup.urgent)
+                        .thenComparing(leaderlessGroup -> leaderlessGroup.replica.group()))
+                .map(leaderlessGroup -> new Candidacy(
+                        leaderlessGroup.replica.group(),
+                        leaderlessGroup.replica.last(),
+                        hasBetterCandidateTimedOut(leaderlessGroup, nowMs)))
+                .toList();
+    }
+
+    private boolean isLogStable(LeaderlessGroup leaderlessGroup, long nowMs) {
+        return nowMs - leaderlessGroup.logUnchangedSinceMs >= settings.settleMs();
+    }
+
+    private boolean hasBetterCandidateTimedOut(LeaderlessGroup leaderlessGroup, long nowMs) {
+        return leaderlessGroup.deferredSinceMs != null
+                && nowMs - leaderlessGroup.deferredSinceMs >= electionTimeoutMs();
+    }
+
+    /**
+     * Handles the answers to a request. Returns the groups in which to start an election, the most urgent first.
+     *
+     * @param responses by node; nodes that did not answer are missing
+     */
+    List<UUID> receivePreVotes(List<Candidacy> asked, Map<Integer, PreVoteResponse> responses, long nowMs) {
+        if (responses.values().stream().anyMatch(PreVoteResponse::hearsSuspect)) {
+            return List.of();
+        }
+        List<UUID> elections = new ArrayList<>();
+        for (int i = 0; i < asked.size(); i++) {
+            LeaderlessGroup leaderlessGroup = leaderless.get(asked.get(i).group());
+            if (leaderlessGroup != null
+                    && leaderlessGroup.mayStartElection(nowMs)
+                    && hasMajority(leaderlessGroup, preVotesFor(responses, i), nowMs)) {
+                leaderlessGroup.startElection(electionTimeoutMs(), nowMs);
+                elections.add(asked.get(i).group());
+            }
+        }
+        return elections;
+    }
+
+    private static Map<Integer, PreVote> preVotesFor(Map<Integer, PreVoteResponse> responses, int candidacy) {
+        Map<Integer, PreVote> preVotes = new HashMap<>();
+        responses.forEach((node, response) -> {
+            if (candidacy < response.preVotes().size()) {
+                preVotes.put(node, response.preVotes().get(candidacy));
+            }
+        });
+        return preVotes;
+    }
+
+    private boolean hasMajority(LeaderlessGroup leaderlessGroup, Map<Integer, PreVote> preVotes, long nowMs) {
+        if (preVotes.containsValue(PreVote.BETTER_CANDIDATE)) {
+            leaderlessGroup.nextPreVoteAtMs = nowMs + settings.askAgainMs();
+            leaderlessGroup.deferredSinceMs =
+                    leaderlessGroup.deferredSinceMs == null ? nowMs : leaderlessGroup.deferredSinceMs;
+            return false;
+        } else if (preVotes.containsValue(PreVote.HAS_LEADER)) {
+            // This replica will soon know the new leader as well.
+            leaderlessGroup.nextPreVoteAtMs = nowMs + settings.askAgainMs();
+            return false;
+        }
+        Set<Integer> votes = new HashSet<>(Set.of(self));
+        preVotes.forEach((node, preVote) -> {
+            if (preVote == PreVote.GRANTED) {
+                votes.add(node);
+            }
+        });
+        votes.retainAll(leaderlessGroup.replica.voters());
+        return 2 * votes.size() > leaderlessGroup.replica.voters().size();
+    }
+
+    /** Answers a request of another node that suspects the same one. */
+    List<PreVote> answerPreVote(PreVoteRequest request, long nowMs) {
+        return request.candidacies().stream()
+                .map(candidacy -> answerPreVote(request.candidate(), candidacy, nowMs))
+                .toList();
+    }
+
+    private PreVote answerPreVote(int candidate, Candidacy candidacy, long nowMs) {
+        ElectableReplica replica = replicas.get(candidacy.group());
+        if (replica == null || !replica.voters().contains(self)) {
+            return PreVote.NOT_A_VOTER;
+        } else if (hasOtherLeader(replica)) {
+            return PreVote.HAS_LEADER;
+        }
+        // The candidate may know the former leader when this node does not.
+        LeaderlessGroup leaderlessGroup =
+                leaderless.computeIfAbsent(candidacy.group(), group -> new LeaderlessGroup(replica, nowMs));
+        if (!isLogStable(leaderlessGroup, nowMs)) {
+            return PreVote.NOT_YET;
+        }
+        int order = comparePriority(candidacy.group(), replica.last(), self, candidacy.last(), candidate);
+        boolean longer = compare(replica.last(), candidacy.last()) > 0;
+        boolean stands = leaderlessGroup.candidateUntilMs > nowMs;
+        boolean comesFirst = order > 0 && !candidacy.override() && leaderlessGroup.isIdle(nowMs);
+        if (longer || stands || comesFirst) {
+            return PreVote.BETTER_CANDIDATE;
+        }
+        leaderlessGroup.grantValidUntilMs = nowMs + electionTimeoutMs();
+        leaderlessGroup.grantedToBetterCandidate = order < 0;
+        return PreVote.GRANTED;
+    }
+
+    /** Positive if {@code one} is the better candidate for the group; never 0 for two different nodes. */
+    static int comparePriority(UUID group, EntryPosition last, int one, EntryPosition otherLast, int other) {
+        int byLog = compare(last, otherLast);
+        int byHash = Integer.compare(hash(group, one), hash(group, other));
+        return byLog != 0 ? byLog : byHash != 0 ? byHash : Integer.compare(one, other);
+    }
+
+    private static int compare(EntryPosition one, EntryPosition other) {
+        int byTerm = Long.compare(one.term(), other.term());
+        return byTerm != 0 ? byTerm : Long.compare(one.index(), other.index());
+    }
+
+    /** The same on every node. */
+    private static int hash(UUID group, int node) {
+        long mixed = (group.getMostSignificantBits()
+                        ^ Long.rotateLeft(group.getLeastSignificantBits(), 17)
+                        ^ node * 0x9E3779B97F4A7C15L)
+                * 0xBF58476D1CE4E5B9L;
+        return Long.hashCode((mixed ^ (mixed >>> 29)) * 0x94D049BB133111EBL);
+    }
+}

@@ -1,0 +1,210 @@
+package io.raftlog.broker.cluster.liveness;
+
+import io.raftlog.broker.cluster.liveness.PeerHeartbeats.PeerSignal;
+import io.raftlog.broker.cluster.liveness.PreVoteRequest.Candidacy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * Decides which nodes are suspected, whom to ask for pre-votes, and where to start an election.
+ *
+ * <p>A node is only replaced as leader if a majority of a group's voters does not hear it either. So a broken
+ * connection between two nodes changes nothing as long as others reach both.
+ *
+ * <p>Pure: all input, the time included, comes as parameters. Confined to one thread.
+ */
+final class FailureDetector {
+    /** After a node was suspected its groups are checked at every tick for so long, then less often. */
+    private static final long URGENT_MS = 5_000;
+
+    /** Checking all replicas takes CPU time that the elections need. */
+    private static final long WHILE_WAITING_MS = 100;
+
+    private static final long AT_LEISURE_MS = 500;
+
+    /** The first request is short, so that a silent voter delays the failover little. */
+    private static final long MIN_PRE_VOTE_TIMEOUT_MS = 150;
+
+    private static final long MAX_PRE_VOTE_TIMEOUT_MS = 2_400;
+
+    private final int self;
+    private final LivenessSettings settings;
+    private final Map<Integer, Watched> peers = new TreeMap<>();
+
+    /** A request to send to these nodes. Pass the answers to {@link #receivePreVotes}, once. */
+    record PendingPreVote(Set<Integer> nodes, PreVoteRequest request, Duration timeout) {}
+
+    private final class Watched {
+        private final int nodeId;
+        private final PeerHeartbeats heartbeats;
+        private FailoverElection election;
+        private boolean suspected;
+        /** The node is alive again, but as another process: what it led before still needs new leaders. */
+        private boolean restarted;
+
+        private long suspectedSinceMs;
+        private long nextLookMs;
+        private boolean asking;
+        private long preVoteTimeoutMs = MIN_PRE_VOTE_TIMEOUT_MS;
+        private String secondOpinion = "";
+
+        Watched(int nodeId, long nowMs) {
+            this.nodeId = nodeId;
+            this.heartbeats = new PeerHeartbeats(settings, nowMs);
+            this.election = new FailoverElection(self, nodeId, settings);
+        }
+    }
+
+    FailureDetector(int self, LivenessSettings settings) {
+        this.self = self;
+        this.settings = settings;
+    }
+
+    /** Sets the nodes to monitor. Others are forgotten. */
+    void monitor(Set<Integer> nodes, long nowMs) {
+        peers.keySet().retainAll(nodes);
+        nodes.stream()
+                .filter(node -> node != self)
+                .forEach(node -> peers.computeIfAbsent(node, id -> new Watched(id, nowMs)));
+    }
+
+    void beat(int node, long incarnation, long nowMs) {
+        Watched peer = peers.get(node);
+        if (peer != null && peer.heartbeats.beat(incarnation, nowMs)) {
+            peer.restarted = true;
+            peer.suspectedSinceMs = peer.suspected ? peer.suspectedSinceMs : nowMs;
+            peer.nextLookMs = nowMs;
+        }
+    }
+
+    void broken(int node, String reason, long nowMs) {
+        Watched peer = peers.get(node);
+        if (peer != null) {
+            peer.heartbeats.broken(reason, nowMs);
+        }
+    }
+
+    void refused(int node, String reason, long nowMs) {
+        Watched peer = peers.get(node);
+        if (peer != null) {
+            peer.heartbeats.refused(reason, nowMs);
+        }
+    }
+
+    /** To be called regularly. Returns the requests to send. */
+    List<PendingPreVote> tick(Supplier<List<ElectableReplica>> replicas, long nowMs) {
+        List<PendingPreVote> asks = new ArrayList<>();
+        peers.forEach((node, peer) -> {
+            updateSuspicion(peer, nowMs);
+            if ((peer.suspected || peer.restarted) && nowMs >= peer.nextLookMs) {
+                boolean urgent = nowMs - peer.suspectedSinceMs < URGENT_MS;
+                peer.restarted &= urgent;
+                peer.election.observe(replicas.get(), nowMs);
+                peer.nextLookMs = nowMs + pauseAfter(peer.election, urgent, nowMs);
+                List<Candidacy> candidacies = peer.asking ? List.of() : peer.election.preVotesToRequest(nowMs);
+                Set<Integer> others = othersThan(node, nowMs);
+                if (!candidacies.isEmpty() && !others.isEmpty()) {
+                    peer.asking = true;
+                    asks.add(new PendingPreVote(
+                            others,
+                            new PreVoteRequest(self, node, candidacies),
+                            Duration.ofMillis(peer.preVoteTimeoutMs)));
+                }
+            }
+        });
+        return asks;
+    }
+
+    private static long pauseAfter(FailoverElection succession, boolean urgent, long nowMs) {
+        if (!urgent) {
+            return AT_LEISURE_MS;
+        }
+        return succession.isWaiting(nowMs) ? WHILE_WAITING_MS : 0;
+    }
+
+    private void updateSuspicion(Watched peer, long nowMs) {
+        PeerSignal sign = peer.heartbeats.sign(nowMs);
+        boolean suspect = sign == PeerSignal.SILENT || sign == PeerSignal.GONE;
+        if (suspect && !peer.suspected) {
+            peer.suspectedSinceMs = nowMs;
+            peer.nextLookMs = nowMs;
+            peer.secondOpinion = "";
+            peer.preVoteTimeoutMs = MIN_PRE_VOTE_TIMEOUT_MS;
+            peer.election = new FailoverElection(self, peer.nodeId, settings);
+        }
+        peer.suspected = suspect;
+    }
+
+    private Set<Integer> othersThan(int node, long nowMs) {
+        return peers.values().stream()
+                .filter(other -> other.nodeId != node && other.heartbeats.sign(nowMs) != PeerSignal.GONE)
+                .map(other -> other.nodeId)
+                .collect(Collectors.toSet());
+    }
+
+    /**
+     * Handles the answers to a request, by node. Returns the groups in which to start an election, the most urgent
+     * first.
+     */
+    List<UUID> receivePreVotes(PreVoteRequest request, Map<Integer, PreVoteResponse> responses, long nowMs) {
+        Watched peer = peers.get(request.suspectId());
+        if (peer == null) {
+            return List.of();
+        }
+        peer.asking = false;
+        // A node that sends heartbeats and no answer is busy. With the same timeout, it would never answer in time.
+        if (peers.values().stream()
+                .anyMatch(other -> other != peer
+                        && !responses.containsKey(other.nodeId)
+                        && other.heartbeats.sign(nowMs) == PeerSignal.HEARD)) {
+            peer.preVoteTimeoutMs = Math.min(2 * peer.preVoteTimeoutMs, MAX_PRE_VOTE_TIMEOUT_MS);
+        }
+        peer.secondOpinion = responses.entrySet().stream()
+                .filter(response -> response.getValue().hearsSuspect())
+                .map(response -> "node " + response.getKey() + " hears it")
+                .findFirst()
+                .orElse(responses.isEmpty() ? "no other node answers" : "");
+        updateSuspicion(peer, nowMs);
+        // It may have sent a heartbeat in the meantime.
+        return peer.suspected || peer.restarted
+                ? peer.election.receivePreVotes(request.candidacies(), responses, nowMs)
+                : List.of();
+    }
+
+    /** Answers another node's request. */
+    PreVoteResponse answerPreVote(PreVoteRequest request, List<ElectableReplica> replicas, long nowMs) {
+        Watched peer = peers.get(request.suspectId());
+        if (peer == null || (peer.heartbeats.mayBeAlive(nowMs) && !peer.restarted)) {
+            return PreVoteResponse.suspectIsAlive();
+        }
+        peer.election.observe(replicas, nowMs);
+        return new PreVoteResponse(false, peer.election.answerPreVote(request, nowMs));
+    }
+
+    /** In the order of node ids. */
+    List<PeerHealth> peerHealth(long nowMs) {
+        return peers.entrySet().stream()
+                .map(entry -> view(entry.getKey(), entry.getValue(), nowMs))
+                .toList();
+    }
+
+    private static PeerHealth view(int node, Watched peer, long nowMs) {
+        PeerSignal sign = peer.heartbeats.sign(nowMs);
+        PeerHealth.State state = switch (sign) {
+            case UNKNOWN -> PeerHealth.State.UNKNOWN;
+            case HEARD -> PeerHealth.State.HEARD;
+            case SILENT, GONE -> PeerHealth.State.SUSPECTED;
+        };
+        String reason = peer.heartbeats.reason(nowMs);
+        boolean asked = sign == PeerSignal.SILENT && !peer.secondOpinion.isEmpty();
+        return new PeerHealth(
+                node, state, peer.heartbeats.quietMs(nowMs), asked ? reason + "; " + peer.secondOpinion : reason);
+    }
+}

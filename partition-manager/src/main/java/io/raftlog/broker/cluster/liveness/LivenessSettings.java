@@ -1,0 +1,61 @@
+package io.raftlog.broker.cluster.liveness;
+
+import java.time.Duration;
+
+/**
+ * Timing of the failure detector.
+ *
+ * <p>Immutable.
+ *
+ * @param heartbeatInterval between two heartbeats
+ * @param suspectAfter a node without a heartbeat for this long is suspected
+ */
+public record LivenessSettings(Duration heartbeatInterval, Duration suspectAfter) {
+    /** How often the detector runs. */
+    static final Duration TICK = Duration.ofMillis(25);
+
+    /** Raft entries of a dead leader may still be in the receive buffers when its connection has closed. */
+    private static final long SETTLE_MS = 20;
+    /** More than an election takes. */
+    private static final long PATIENCE_MS = 400;
+
+    private static final long ASK_AGAIN_MS = 50;
+
+    private static final Duration HEARTBEATS = Duration.ofMillis(100);
+
+    /** Ten heartbeats a second, or more if that is less than two in the given time. */
+    public static LivenessSettings of(Duration suspectAfter) {
+        Duration half = suspectAfter.dividedBy(2);
+        return new LivenessSettings(half.compareTo(HEARTBEATS) < 0 ? half : HEARTBEATS, suspectAfter);
+    }
+
+    public LivenessSettings {
+        if (suspectAfter.compareTo(heartbeatInterval.multipliedBy(2)) < 0) {
+            throw new IllegalArgumentException(
+                    "silence of " + suspectAfter + " is less than two heartbeat intervals of " + heartbeatInterval);
+        }
+    }
+
+    long silenceMs() {
+        return suspectAfter.toMillis();
+    }
+
+    /** How long a broken stream may take to be opened again. */
+    long redialMs() {
+        return 2 * heartbeatInterval.toMillis();
+    }
+
+    /** For how long a Raft log must not have grown before it is compared with others. */
+    long settleMs() {
+        return SETTLE_MS;
+    }
+
+    /** How long to wait for an election, of this node or of a better candidate, before trying again. */
+    long electionTimeoutMs() {
+        return PATIENCE_MS;
+    }
+
+    long askAgainMs() {
+        return ASK_AGAIN_MS;
+    }
+}

@@ -1,0 +1,99 @@
+package io.raftlog.broker.cluster.liveness;
+
+/**
+ * The state of the heartbeat stream from one node.
+ *
+ * <p>When a process dies, the operating system closes its connections. So a broken stream is a hint, and a refused
+ * connection after it proves that the process is gone. A process that is paused or cut off from the network is only
+ * silent. That proves nothing: other nodes may still hear it.
+ *
+ * <p>Pure: all input, the time included, comes as parameters. Confined to one thread.
+ */
+final class PeerHeartbeats {
+    /** What the stream says about the node. */
+    enum PeerSignal {
+        /** No heartbeat yet. */
+        UNKNOWN,
+        HEARD,
+        /** The stream is open, but no heartbeat arrives. */
+        SILENT,
+        /** The connection was refused, or did not come back: the process has ended. */
+        GONE
+    }
+
+    private static final long NEVER = -1;
+
+    private final LivenessSettings settings;
+    private final long watchedSinceMs;
+    private long incarnation;
+    private long lastBeatMs;
+    private long brokenAtMs = NEVER;
+    private boolean refused;
+    private String trouble = "";
+
+    PeerHeartbeats(LivenessSettings settings, long nowMs) {
+        this.settings = settings;
+        this.watchedSinceMs = nowMs;
+    }
+
+    /**
+     * A heartbeat arrived. Returns whether it is from another process than before: the groups that the earlier one led
+     * have no leader.
+     */
+    boolean beat(long from, long nowMs) {
+        boolean restarted = incarnation != 0 && incarnation != from;
+        incarnation = from;
+        lastBeatMs = nowMs;
+        brokenAtMs = NEVER;
+        refused = false;
+        trouble = "";
+        return restarted;
+    }
+
+    /** The stream ended, or could not be opened. */
+    void broken(String reason, long nowMs) {
+        if (brokenAtMs == NEVER) {
+            brokenAtMs = nowMs;
+        }
+        trouble = reason;
+    }
+
+    /** The connection was refused: no process listens at the node's address. */
+    void refused(String reason, long nowMs) {
+        broken(reason, nowMs);
+        refused = true;
+    }
+
+    PeerSignal sign(long nowMs) {
+        if (refused) {
+            return PeerSignal.GONE;
+        } else if (incarnation == 0) {
+            return PeerSignal.UNKNOWN;
+        } else if (brokenAtMs != NEVER && nowMs - brokenAtMs >= settings.redialMs()) {
+            return PeerSignal.GONE;
+        }
+        return nowMs - lastBeatMs < settings.silenceMs() ? PeerSignal.HEARD : PeerSignal.SILENT;
+    }
+
+    /** Whether the node is alive, or has not been monitored long enough to tell. */
+    boolean mayBeAlive(long nowMs) {
+        PeerSignal sign = sign(nowMs);
+        boolean listenedForLong = nowMs - watchedSinceMs >= settings.silenceMs();
+        return sign == PeerSignal.HEARD || (sign == PeerSignal.UNKNOWN && !listenedForLong);
+    }
+
+    /** For people; empty if the node is alive. */
+    String reason(long nowMs) {
+        return switch (sign(nowMs)) {
+            case HEARD -> "";
+            case UNKNOWN -> trouble.isEmpty() ? "no heartbeat yet" : trouble;
+            case SILENT -> "no heartbeat for " + (nowMs - lastBeatMs) + " ms";
+            case GONE -> trouble;
+        };
+    }
+
+    /** Since its last heartbeat, or since monitoring began if there was none. */
+    long quietMs(long nowMs) {
+        return nowMs - (incarnation == 0 ? watchedSinceMs : lastBeatMs);
+    }
+}

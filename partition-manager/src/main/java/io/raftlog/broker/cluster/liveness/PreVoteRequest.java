@@ -1,0 +1,24 @@
+package io.raftlog.broker.cluster.liveness;
+
+import io.raftlog.raft.EntryPosition;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Asks another node for its pre-votes in groups whose leader the sender suspects.
+ *
+ * <p>Immutable.
+ *
+ * @param suspectId the suspected node
+ */
+public record PreVoteRequest(int candidate, int suspectId, List<Candidacy> candidacies) {
+    /**
+     * @param last the last entry of the candidate's Raft log
+     * @param override grant it although there is a better candidate: that one has not started an election in time
+     */
+    public record Candidacy(UUID group, EntryPosition last, boolean override) {}
+
+    public PreVoteRequest {
+        candidacies = List.copyOf(candidacies);
+    }
+}

@@ -1,0 +1,34 @@
+package io.raftlog.broker.cluster.liveness;
+
+import java.util.List;
+
+/**
+ * The answer to a {@link PreVoteRequest}.
+ *
+ * <p>Immutable.
+ *
+ * @param hearsSuspect whether the node still receives heartbeats of the suspected one; then it grants nothing
+ * @param preVotes one for each candidacy, in the same order
+ */
+public record PreVoteResponse(boolean hearsSuspect, List<PreVote> preVotes) {
+    /** The answer for one group. */
+    public enum PreVote {
+        /** Cannot decide yet; ask again. */
+        NOT_YET,
+        /** Would vote for the candidate, and starts no election itself for a while. */
+        GRANTED,
+        /** Is the better candidate, and will start an election. */
+        BETTER_CANDIDATE,
+        /** The group has another leader. */
+        HAS_LEADER,
+        NOT_A_VOTER
+    }
+
+    public PreVoteResponse {
+        preVotes = List.copyOf(preVotes);
+    }
+
+    static PreVoteResponse suspectIsAlive() {
+        return new PreVoteResponse(true, List.of());
+    }
+}

@@ -1,0 +1,17 @@
+/**
+ * Failure detection and failover: which nodes are suspected, and who becomes leader of what they led.
+ *
+ * <pre>
+ *  heartbeats ─► PeerHeartbeats (one per node) ─► FailureDetector ─► FailoverElection (one per suspected node)
+ *                                                     ▲  │         │ pre-vote requests, elections
+ *                                               ticks │  ▼         ▼
+ *                                                  Liveness ═► PeerLinks (gRPC), Replicas (Raft)
+ * </pre>
+ *
+ * PeerHeartbeats, FailoverElection and FailureDetector are pure: they use no clock, thread or network. Liveness is the
+ * shell around them.
+ */
+@NullMarked
+package io.raftlog.broker.cluster.liveness;
+
+import org.jspecify.annotations.NullMarked;

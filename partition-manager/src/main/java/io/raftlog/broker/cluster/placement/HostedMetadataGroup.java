@@ -1,0 +1,67 @@
+package io.raftlog.broker.cluster.placement;
+
+import io.raftlog.broker.api.MetadataGroup;
+import io.raftlog.metadata.MetadataCodec;
+import io.raftlog.metadata.MetadataCommand;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.MetadataReply;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.raft.RaftGroupStatus;
+import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.host.RaftHost;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * The metadata group, reached through this node's Raft host.
+ *
+ * <p>Thread-safe.
+ */
+public record HostedMetadataGroup(
+        RaftHost host, UUID groupId, List<RaftMember> founders, Supplier<MetadataImage> images, Duration timeout)
+        implements MetadataGroup {
+    private static final Duration SLACK = Duration.ofSeconds(1);
+
+    /** Derived from the cluster's id, so that nodes of different clusters never join the same group. */
+    public static UUID groupIdOf(String clusterId) {
+        return UUID.nameUUIDFromBytes(("raftlog metadata of " + clusterId).getBytes(StandardCharsets.UTF_8));
+    }
+
+    @Override
+    public CompletableFuture<MetadataReply> propose(MetadataCommand command) {
+        int level = images.get().level();
+        if (command.firstLevel() > level) {
+            return CompletableFuture.completedFuture(new MetadataReply.Refused(new Refusal(
+                    ErrorCode.LEVEL_TOO_LOW,
+                    "this needs cluster level " + command.firstLevel() + ", the cluster is at " + level,
+                    "see which nodes to upgrade: raftlog cluster upgrade")));
+        }
+        return host.submit(groupId, members(), MetadataCodec.encodeCommand(command, level), timeout)
+                .thenApply(MetadataCodec::decodeReply)
+                .orTimeout(timeout.plus(SLACK).toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** The registered nodes and the founding nodes. */
+    public List<RaftMember> members() {
+        Map<Integer, RaftMember> members = new LinkedHashMap<>();
+        images.get()
+                .nodes()
+                .values()
+                .forEach(node -> members.put(node.nodeId(), new RaftMember(node.nodeId(), node.raftAddress())));
+        founders.forEach(founder -> members.putIfAbsent(founder.nodeId(), founder));
+        return List.copyOf(members.values());
+    }
+
+    @Override
+    public int leaderId() {
+        return host.status(groupId).map(RaftGroupStatus::leaderId).orElse(0);
+    }
+}

@@ -1,0 +1,56 @@
+package io.raftlog.broker.cluster.placement;
+
+import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.broker.storage.DataDirectory;
+import io.raftlog.raft.host.RaftHost;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.UUID;
+
+/**
+ * This node's replica of the metadata group on its Raft host.
+ *
+ * <p>Thread-safe.
+ */
+public record HostedMetadataReplica(RaftHost host, DataDirectory directory, UUID groupId, NodeConfig config)
+        implements MetadataReplica.Group {
+    @Override
+    public boolean isOpen() {
+        return host.groups().contains(groupId);
+    }
+
+    @Override
+    public boolean isKept() {
+        return Files.exists(directory.raft().resolve(groupId.toString()));
+    }
+
+    @Override
+    public boolean wasOpened() {
+        return directory.hasFounded()
+                || directory.hasJoined()
+                || directory.hasMetadata()
+                || host.quarantined().containsKey(groupId);
+    }
+
+    @Override
+    public void discard() throws IOException {
+        // First: should this node stop on the way, it must not come back as a founder.
+        directory.markJoined();
+        host.removeGroup(groupId);
+        directory.discardMetadata();
+    }
+
+    @Override
+    public void found() throws IOException {
+        host.addGroup(groupId, config.foundingNodes());
+        // Last: if a crash interrupts the first start, the next one counts as the first again.
+        directory.markFounded();
+    }
+
+    @Override
+    public void join() throws IOException {
+        // First: should this node stop before it has an entry, it must not come back as a founder.
+        directory.markJoined();
+        host.joinGroup(groupId, config.foundingNodes(), config.addresses().raftAdvertised());
+    }
+}

@@ -1,0 +1,44 @@
+package io.raftlog.broker.cluster.placement;
+
+import io.raftlog.broker.cluster.leadership.RaftGroups;
+import io.raftlog.raft.RaftMember;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Which nodes can be added to a Raft group: those that had the group open at two checks in a row. Ratis 3.3.0 cannot
+ * open a group while its leader already sends to it; the node would have to be restarted.
+ *
+ * <p>Confined to one thread.
+ */
+final class JoinReadiness {
+    private record JoiningReplica(UUID group, RaftMember node) {}
+
+    private final RaftGroups groups;
+    private final Set<JoiningReplica> seen = new HashSet<>();
+
+    JoinReadiness(RaftGroups groups) {
+        this.groups = groups;
+    }
+
+    /** Asks each node that is not a voter yet; may take seconds. */
+    boolean areReady(UUID group, List<RaftMember> wanted, Set<Integer> voters) {
+        boolean ready = true;
+        for (RaftMember member : wanted) {
+            if (!voters.contains(member.nodeId())) {
+                JoiningReplica newcomer = new JoiningReplica(group, member);
+                if (!groups.isOpenOn(group, member)) {
+                    seen.remove(newcomer);
+                    ready = false;
+                } else if (seen.add(newcomer)) {
+                    ready = false;
+                } else {
+                    seen.remove(newcomer);
+                }
+            }
+        }
+        return ready;
+    }
+}

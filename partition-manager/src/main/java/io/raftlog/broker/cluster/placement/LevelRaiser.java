@@ -1,0 +1,40 @@
+package io.raftlog.broker.cluster.placement;
+
+import io.raftlog.broker.api.NodeLevels;
+import io.raftlog.metadata.MetadataCommand;
+import io.raftlog.metadata.MetadataImage;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Decides when the cluster's level rises by itself: once every node has been able to do the next one for a day. Until
+ * then any node can go back to its old version.
+ *
+ * <p>Confined to one thread.
+ */
+public final class LevelRaiser {
+    static final Duration AFTER = Duration.ofDays(1);
+
+    private final NodeLevels levels;
+    private Optional<Long> possibleSinceNanos = Optional.empty();
+
+    public LevelRaiser(NodeLevels levels) {
+        this.levels = levels;
+    }
+
+    /**
+     * The command to propose now, if any.
+     *
+     * @param leads whether this node leads the metadata group; the day starts again with each leader
+     */
+    public Optional<MetadataCommand.RaiseLevel> look(MetadataImage image, boolean leads, long nowNanos) {
+        Optional<MetadataCommand.RaiseLevel> next = leads ? levels.next(image) : Optional.empty();
+        if (next.isEmpty()) {
+            possibleSinceNanos = Optional.empty();
+            return next;
+        }
+        long since = possibleSinceNanos.orElse(nowNanos);
+        possibleSinceNanos = Optional.of(since);
+        return nowNanos - since >= AFTER.toNanos() ? next : Optional.empty();
+    }
+}

@@ -1,0 +1,33 @@
+package io.raftlog.broker.cluster.placement;
+
+import io.raftlog.broker.api.MetadataGroup;
+import io.raftlog.metadata.MembershipCommand;
+import io.raftlog.metadata.MetadataReply;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells the metadata group what this node has done to its replicas. A report is repeated until this node's copy of the
+ * metadata shows its effect, so no caller waits for the answer.
+ *
+ * <p>Thread-safe.
+ */
+public final class MembershipReports {
+    private static final Logger LOG = LoggerFactory.getLogger(MembershipReports.class);
+
+    private final MetadataGroup group;
+
+    public MembershipReports(MetadataGroup group) {
+        this.group = group;
+    }
+
+    public void report(MembershipCommand done) {
+        group.propose(done).whenComplete((reply, failure) -> {
+            if (reply instanceof MetadataReply.Refused refused) {
+                LOG.warn("the metadata group refuses {}: {}", done, refused.refusal());
+            } else if (failure != null) {
+                LOG.info("could not report {}: {}", done, failure.toString());
+            }
+        });
+    }
+}

@@ -1,0 +1,155 @@
+package io.raftlog.broker.cluster.placement;
+
+import io.raftlog.raft.GroupQuarantinedException;
+import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.RemoteGroupState;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This node's replica of the metadata group before it is open: whether the node may found the group with the others, or
+ * must be added to it. An empty directory does not tell: it may be a first start, or a replacement for a lost disk.
+ * After a lost disk the node must not vote, because it has lost entries that it acknowledged.
+ *
+ * <p>Confined to one thread.
+ */
+public final class MetadataReplica {
+    private static final Logger LOG = LoggerFactory.getLogger(MetadataReplica.class);
+
+    /** What to do next. */
+    enum State {
+        /** It is open. */
+        OPEN,
+        /** It is not known yet whether the cluster has been founded. */
+        WAITING,
+        /** The cluster exists: this node must be added to the group. */
+        OUTSIDE,
+        /** It was open before and is lost or damaged: the cluster must be told before this node can be added again. */
+        LOST
+    }
+
+    /** The metadata group, on this node's Raft host and on others. */
+    interface Group {
+        boolean isOpen();
+
+        /** Whether this node has a replica that can be opened. */
+        boolean isKept();
+
+        /** Whether it was open on this node before. If nothing of it is left, its votes are lost. */
+        boolean wasOpened();
+
+        /** Deletes what is left of it, even if it is quarantined. */
+        void discard() throws IOException;
+
+        /** Creates the replica as one of the founding members. */
+        void found() throws IOException;
+
+        /** Creates an empty replica that the leader will add to the group. */
+        void join() throws IOException;
+    }
+
+    private final Group group;
+    private final boolean joined;
+    private final List<RaftMember> otherFounders;
+    private final boolean founder;
+    private final Function<RaftMember, RemoteGroupState> look;
+    private String waitedFor = "";
+    /** Whether the cluster knows that this node's replica is lost. */
+    private boolean givenUp;
+
+    /**
+     * @param nodeId this node
+     * @param joined whether this node was added to the group later, and is not a founding member
+     * @param look asks another node for its state of the group
+     */
+    public MetadataReplica(
+            int nodeId,
+            List<RaftMember> founders,
+            boolean joined,
+            Group group,
+            Function<RaftMember, RemoteGroupState> look) {
+        this.group = group;
+        this.joined = joined;
+        this.founder = founders.stream().anyMatch(member -> member.nodeId() == nodeId);
+        this.otherFounders =
+                founders.stream().filter(member -> member.nodeId() != nodeId).toList();
+        this.look = look;
+    }
+
+    /** Opens the replica if that is safe. May take as long as other nodes take to answer. */
+    State prepare() throws IOException {
+        if (group.isOpen()) {
+            return State.OPEN;
+        }
+        if (group.isKept()) {
+            try {
+                if (!founder || joined) {
+                    group.join();
+                } else {
+                    group.found();
+                }
+                return State.OPEN;
+            } catch (GroupQuarantinedException e) {
+                LOG.warn("this node's replica of the metadata cannot be used", e);
+            }
+        }
+        if (givenUp) {
+            return State.OUTSIDE;
+        }
+        if (group.wasOpened()) {
+            return State.LOST;
+        }
+        return founder && !joined ? prepareFirstStart() : State.OUTSIDE;
+    }
+
+    /** Whether this node knows no other node with the metadata. */
+    boolean isOnly() {
+        return otherFounders.isEmpty();
+    }
+
+    /** The cluster has recorded that this replica is lost. It removes the old replica before it adds a new one. */
+    void giveUp() throws IOException {
+        LOG.warn("this node's replica of the metadata is lost: it is rebuilt from the other nodes");
+        group.discard();
+        givenUp = true;
+    }
+
+    private State prepareFirstStart() throws IOException {
+        Optional<RaftMember> silent = Optional.empty();
+        for (RaftMember other : otherFounders) {
+            switch (look.apply(other)) {
+                case WRITTEN -> {
+                    LOG.warn(
+                            "the cluster has been founded (node {} has its metadata), and nothing of it is here: this node"
+                                    + " asks to be added again",
+                            other.nodeId());
+                    return State.OUTSIDE;
+                }
+                case UNREACHABLE -> silent = Optional.of(other);
+                case ABSENT, EMPTY -> LOG.debug("node {} has no metadata yet", other.nodeId());
+            }
+        }
+        if (silent.isPresent()) {
+            String who = silent.get().toString();
+            if (!who.equals(waitedFor)) {
+                waitedFor = who;
+                LOG.info(
+                        "first start: waiting for node {} at {}",
+                        silent.get().nodeId(),
+                        silent.get().address());
+            }
+            return State.WAITING;
+        }
+        group.found();
+        return State.OPEN;
+    }
+
+    /** The cluster allows this node to be added. */
+    void join() throws IOException {
+        group.join();
+    }
+}

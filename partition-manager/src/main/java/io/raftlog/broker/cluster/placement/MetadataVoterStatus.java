@@ -1,0 +1,43 @@
+package io.raftlog.broker.cluster.placement;
+
+import io.raftlog.broker.api.StatusNotice;
+import io.raftlog.broker.cluster.leadership.RaftGroups;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.protocol.ErrorCode;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/**
+ * Whether this node is a voter of the metadata group. A registered node becomes one after it has caught up; until then
+ * the metadata tolerates fewer failures than the number of nodes suggests.
+ *
+ * <p>Thread-safe.
+ */
+public final class MetadataVoterStatus {
+    private final int nodeId;
+    private final UUID group;
+    private final RaftGroups groups;
+    private final Supplier<MetadataImage> metadata;
+
+    public MetadataVoterStatus(int nodeId, UUID group, RaftGroups groups, Supplier<MetadataImage> metadata) {
+        this.nodeId = nodeId;
+        this.group = group;
+        this.groups = groups;
+        this.metadata = metadata;
+    }
+
+    public List<StatusNotice> notices() {
+        boolean votes = groups.membership(group)
+                .filter(members -> members.voters().contains(nodeId))
+                .isPresent();
+        return votes || metadata.get().node(nodeId).isEmpty()
+                ? List.of()
+                : List.of(new StatusNotice(
+                        ErrorCode.NOT_READY,
+                        "node " + nodeId
+                                + " is not a voter of the metadata group yet: it will be once it has caught up",
+                        "nothing is to be done, but do not stop another node before",
+                        false));
+    }
+}

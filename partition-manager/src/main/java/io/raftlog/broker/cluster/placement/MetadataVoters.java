@@ -1,0 +1,135 @@
+package io.raftlog.broker.cluster.placement;
+
+import io.raftlog.broker.cluster.leadership.RaftGroups;
+import io.raftlog.broker.cluster.leadership.TransferTargets;
+import io.raftlog.metadata.MembershipCommand;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.RegisteredNode;
+import io.raftlog.raft.RaftGroupMembership;
+import io.raftlog.raft.RaftGroupStatus;
+import io.raftlog.raft.RaftMember;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes the registered nodes the voters of the metadata group, while this node leads it. One change at a time: removals
+ * first, then the first node that is ready to be added. A founding node is a voter even before it has registered.
+ *
+ * <p>Confined to one thread.
+ */
+public final class MetadataVoters {
+    private static final Logger LOG = LoggerFactory.getLogger(MetadataVoters.class);
+    private static final Duration PAUSE = Duration.ofMillis(500);
+    private static final Duration TRANSFER = Duration.ofSeconds(1);
+
+    private final int nodeId;
+    private final UUID group;
+    private final Map<Integer, RaftMember> founders;
+    private final RaftGroups groups;
+    private final Consumer<MembershipCommand> reports;
+    private final Duration heardWithin;
+    private final JoinReadiness joinReadiness;
+    private Set<Integer> asked = Set.of();
+
+    /** @param heardWithin a follower counts as alive if it answered within this time */
+    public MetadataVoters(
+            int nodeId,
+            UUID group,
+            List<RaftMember> founders,
+            RaftGroups groups,
+            Consumer<MembershipCommand> reports,
+            Duration heardWithin) {
+        this.nodeId = nodeId;
+        this.group = group;
+        this.founders = founders.stream().collect(Collectors.toMap(RaftMember::nodeId, Function.identity()));
+        this.groups = groups;
+        this.reports = reports;
+        this.heardWithin = heardWithin;
+        this.joinReadiness = new JoinReadiness(groups);
+    }
+
+    /** Makes the next change, if there is one. Returns when to run again. */
+    public Duration pass(MetadataImage image) {
+        Optional<RaftGroupStatus> status = groups.status(group).filter(RaftGroupStatus::leaderReady);
+        Optional<RaftGroupMembership> members = groups.membership(group).filter(RaftGroupMembership::settled);
+        if (status.isPresent() && members.isPresent()) {
+            advance(image, status.get(), members.get().voters());
+        }
+        return PAUSE;
+    }
+
+    private void advance(MetadataImage image, RaftGroupStatus status, Set<Integer> voters) {
+        Set<Integer> lost = image.membership().lostMetadata().keySet();
+        lost.stream()
+                .filter(id -> !voters.contains(id))
+                .forEach(id -> reports.accept(new MembershipCommand.MetadataReplicaRemoved(id)));
+        Optional<Integer> leaving = voters.stream()
+                .filter(id -> lost.contains(id) || image.membership().removed().containsKey(id))
+                .sorted()
+                .findFirst();
+        if (leaving.isPresent()) {
+            remove(leaving.get(), image, status, voters);
+            return;
+        }
+        for (int coming : image.nodes().keySet()) {
+            if (voters.contains(coming) || lost.contains(coming)) {
+                continue;
+            }
+            Set<Integer> more = new TreeSet<>(voters);
+            more.add(coming);
+            // An unreachable node must not block the others.
+            if (change(more, voters, image)) {
+                return;
+            }
+        }
+    }
+
+    private void remove(int leaving, MetadataImage image, RaftGroupStatus status, Set<Integer> voters) {
+        if (leaving != nodeId) {
+            Set<Integer> fewer = new TreeSet<>(voters);
+            fewer.remove(leaving);
+            change(fewer, voters, image);
+            return;
+        }
+        TransferTargets.caughtUp(status, heardWithin)
+                .findFirst()
+                .ifPresent(successor -> groups.transferLeadership(group, successor.nodeId(), TRANSFER));
+    }
+
+    /** Returns whether the change was started; it is not if the new node is not ready. */
+    private boolean change(Set<Integer> voters, Set<Integer> now, MetadataImage image) {
+        List<RaftMember> members = new ArrayList<>();
+        for (int id : voters) {
+            RaftMember founder = founders.get(id);
+            image.node(id)
+                    .map(RegisteredNode::raftAddress)
+                    .map(address -> new RaftMember(id, address))
+                    .or(() -> Optional.ofNullable(founder))
+                    .ifPresent(members::add);
+        }
+        if (members.size() != voters.size() || !joinReadiness.areReady(group, members, now)) {
+            return false;
+        }
+        if (!voters.equals(asked)) {
+            asked = Set.copyOf(voters);
+            LOG.info("changing the voters of the metadata group to {}", voters);
+        }
+        groups.setMembers(group, members).whenComplete((done, failure) -> {
+            if (failure != null) {
+                LOG.info("cannot make {} the voters of the metadata group yet: {}", voters, failure.toString());
+            }
+        });
+        return true;
+    }
+}

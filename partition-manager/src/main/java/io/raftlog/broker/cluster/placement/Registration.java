@@ -1,0 +1,161 @@
+package io.raftlog.broker.cluster.placement;
+
+import io.raftlog.broker.api.MetadataGroup;
+import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.format.Format;
+import io.raftlog.metadata.LatestMetadata;
+import io.raftlog.metadata.MembershipCommand;
+import io.raftlog.metadata.MetadataCommand;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.MetadataReply;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Registers this node with the metadata group, and waits until this node's copy of the metadata shows the registration.
+ * From then on the copy is at least as new as the start of the node.
+ *
+ * <p>Confined to one thread, except {@link #outcome()}.
+ */
+public final class Registration {
+    private static final Logger LOG = LoggerFactory.getLogger(Registration.class);
+    private static final Duration PAUSE = Duration.ofMillis(500);
+    private static final Duration DONE = Duration.ofDays(1);
+
+    private final MetadataCommand.RegisterNode command;
+    private final MetadataReplica replica;
+    private final MetadataGroup group;
+    private final LatestMetadata images;
+    private final Duration timeout;
+    private final CompletableFuture<Void> outcome = new CompletableFuture<>();
+    private boolean warned;
+    private String waitsFor = "";
+
+    /** @param replica this node's replica of the metadata, opened here if it is not open */
+    public Registration(
+            MetadataCommand.RegisterNode command,
+            MetadataReplica replica,
+            MetadataGroup group,
+            LatestMetadata images,
+            Duration timeout) {
+        this.command = command;
+        this.replica = replica;
+        this.group = group;
+        this.images = images;
+        this.timeout = timeout;
+    }
+
+    /**
+     * Completes once this node is registered and its metadata is up to date. Fails with {@link NodeStartException} if
+     * it is refused.
+     */
+    public CompletableFuture<Void> outcome() {
+        return outcome;
+    }
+
+    public boolean isKnownTo(MetadataImage image) {
+        return image.node(command.nodeId()).isPresent();
+    }
+
+    /** The error for a node that the cluster has removed. */
+    public NodeStartException removed() {
+        return new NodeStartException(
+                ErrorCode.WRONG_DATA_DIRECTORY,
+                "node " + command.nodeId() + " was removed from the cluster; what is in its data directory is void",
+                "to have it join again, give it an empty data.dir");
+    }
+
+    private static NodeStartException metadataLost() {
+        return new NodeStartException(
+                ErrorCode.REPLICA_QUARANTINED,
+                "this node's metadata is lost or cannot be trusted, and it knows of no other node that has it",
+                "restore the data directory from a copy; if the cluster has other nodes, name them in cluster.nodes. The"
+                        + " node's log says what is wrong; what is left is kept in raft/quarantined of data.dir");
+    }
+
+    /** One attempt. Returns the delay before the next one. */
+    public Duration attempt() throws InterruptedException {
+        if (outcome.isDone()) {
+            return DONE;
+        }
+        try {
+            MetadataReplica.State state = replica.prepare();
+            if (state == MetadataReplica.State.WAITING) {
+                return PAUSE;
+            }
+            if (state == MetadataReplica.State.LOST && replica.isOnly()) {
+                outcome.completeExceptionally(metadataLost());
+                return DONE;
+            }
+            if (state == MetadataReplica.State.LOST) {
+                propose(new MembershipCommand.ReplaceMetadataReplica(command.nodeId(), command.directoryId()));
+                replica.giveUp();
+                return Duration.ZERO;
+            }
+            raiseNewCluster();
+            MetadataReply reply = propose(command);
+            if (reply instanceof MetadataReply.Refused refused) {
+                refused(refused.refusal());
+            } else if (reply instanceof MetadataReply.Done done) {
+                if (state == MetadataReplica.State.OUTSIDE) {
+                    replica.join();
+                }
+                catchUp(done.version());
+            } else {
+                throw new AssertionError(reply);
+            }
+        } catch (ExecutionException | TimeoutException e) {
+            if (!warned) {
+                warned = true;
+                LOG.warn(
+                        "the metadata group does not answer yet ({}); waiting for a majority of its nodes",
+                        String.valueOf(e instanceof ExecutionException ? e.getCause() : e));
+            }
+        } catch (IOException e) {
+            LOG.warn("cannot open this node's replica of the metadata; it will be tried again", e);
+        }
+        return outcome.isDone() ? DONE : PAUSE;
+    }
+
+    /** A new cluster begins with the highest level: it has nothing that an older version would have to read. */
+    private void raiseNewCluster() throws InterruptedException, ExecutionException, TimeoutException {
+        // Asked first: to other clusters, the command may mean that they have to stop.
+        boolean isNew = images.latest().version() == 0
+                && propose(new MetadataCommand.Barrier()) instanceof MetadataReply.Done done
+                && done.version() == 0;
+        if (isNew) {
+            propose(new MetadataCommand.RaiseLevel(Format.NEWEST_LEVEL, Set.of()));
+        }
+    }
+
+    private MetadataReply propose(MetadataCommand asked)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        return group.propose(asked).get(2 * timeout.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private void catchUp(long version) throws InterruptedException, ExecutionException, TimeoutException {
+        images.atLeast(version).get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        LOG.info("node {} is registered and knows the metadata up to version {}", command.nodeId(), version);
+        outcome.complete(null);
+    }
+
+    private void refused(Refusal refusal) {
+        if (refusal.code().retriable()) {
+            if (!refusal.message().equals(waitsFor)) {
+                waitsFor = refusal.message();
+                LOG.info("registration has to wait: {}", waitsFor);
+            }
+            return;
+        }
+        outcome.completeExceptionally(new NodeStartException(refusal.code(), refusal.message(), refusal.hint()));
+    }
+}

@@ -1,0 +1,279 @@
+package io.raftlog.broker.cluster.placement;
+
+import io.raftlog.broker.cluster.leadership.RaftGroups;
+import io.raftlog.broker.storage.LocalReplicas;
+import io.raftlog.broker.storage.NewReplicas;
+import io.raftlog.metadata.MembershipCommand;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.PartitionAssignment;
+import io.raftlog.metadata.Reassignment;
+import io.raftlog.metadata.RegisteredNode;
+import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.model.PartitionId;
+import io.raftlog.raft.GroupQuarantinedException;
+import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.ReplicaHistory;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens and closes Raft groups on this node until they match the replica assignment in the metadata. A group is deleted
+ * only if the metadata says so: its topic has a tombstone, or the replica was moved away. A group that the metadata
+ * does not mention is kept.
+ *
+ * <p>Confined to one thread.
+ */
+public final class ReplicaReconciler {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaReconciler.class);
+
+    @FunctionalInterface
+    private interface Opening {
+        void run() throws IOException;
+    }
+
+    private final int nodeId;
+    private final UUID metadataGroup;
+    private final Supplier<MetadataImage> latest;
+    private final RaftGroups groups;
+    private final LocalReplicas replicas;
+    private final NewReplicas newReplicas;
+    private final Consumer<MembershipCommand> reports;
+    /** The last failure of each group, so that a repeated one is logged once. */
+    private final Map<UUID, String> failing = new HashMap<>();
+
+    private final Set<UUID> unexplained = new HashSet<>();
+    /** As of the start of the pass: listing them reads the state of every group. */
+    private Set<UUID> alreadyOpen = Set.of();
+
+    /** As of the start of the pass: the replicas here that have had no entry, as far as the metadata know. */
+    private Set<PartitionId> blank = Set.of();
+
+    private boolean settled;
+
+    /**
+     * @param latest the current metadata
+     * @param reports receives what was done to replicas that are being added or removed
+     */
+    public ReplicaReconciler(
+            int nodeId,
+            UUID metadataGroup,
+            Supplier<MetadataImage> latest,
+            RaftGroups groups,
+            LocalReplicas replicas,
+            NewReplicas newReplicas,
+            Consumer<MembershipCommand> reports) {
+        this.nodeId = nodeId;
+        this.reports = reports;
+        this.metadataGroup = metadataGroup;
+        this.latest = latest;
+        this.groups = groups;
+        this.replicas = replicas;
+        this.newReplicas = newReplicas;
+    }
+
+    /**
+     * One pass. What fails is tried again in the next one. Groups are deleted last, and only in the next pass if the
+     * metadata has changed: a new topic must not wait until a large old one is deleted.
+     *
+     * @return whether the last complete pass left nothing to do
+     */
+    public boolean reconcile(MetadataImage image) {
+        alreadyOpen = groups.open();
+        blank = image.membership().blankOn(nodeId);
+        newReplicas.expect(blank);
+        Set<UUID> assigned = new HashSet<>();
+        for (RegisteredTopic topic : image.topics().values()) {
+            for (int partition = 0; partition < topic.partitions().size(); partition++) {
+                PartitionAssignment assignment = topic.partitions().get(partition);
+                PartitionId id = topic.partitionId(partition);
+                String name = topic.name() + "/" + partition;
+                Reassignment changing = image.membership()
+                        .reassignment(id)
+                        .filter(underWay -> underWay.incoming() == nodeId)
+                        .orElse(null);
+                if (changing != null) {
+                    assigned.add(id.asUuid());
+                    takePart(changing, name, members(assignment, image));
+                } else if (assignment.replicas().contains(nodeId)) {
+                    assigned.add(id.asUuid());
+                    hold(id, name, assignment, image);
+                }
+            }
+        }
+        Set<UUID> present = present();
+        present.removeAll(assigned);
+        for (UUID group : present) {
+            boolean gone = close(group, image);
+            // Only after a deletion: a replica that cannot be deleted must not prevent that of the others while the
+            // metadata keeps changing.
+            if (gone && latest.get().version() != image.version()) {
+                return settled;
+            }
+        }
+        reportBegun();
+        reportDeleted(assigned, image);
+        failing.keySet().removeIf(group -> !assigned.contains(group) && !present.contains(group));
+        settled = failing.isEmpty();
+        return settled;
+    }
+
+    /** Open groups, and files without an open group, which a crash may leave behind. */
+    private Set<UUID> present() {
+        Set<UUID> present = new HashSet<>(groups.open());
+        present.addAll(groups.quarantined().keySet());
+        present.remove(metadataGroup);
+        try {
+            replicas.onDisk().forEach(id -> present.add(id.asUuid()));
+        } catch (IOException e) {
+            LOG.warn("cannot list the replicas on disk", e);
+        }
+        return present;
+    }
+
+    private static List<RaftMember> members(PartitionAssignment assignment, MetadataImage image) {
+        return assignment.replicas().stream()
+                .map(replica -> image.node(replica)
+                        .map(RegisteredNode::raftAddress)
+                        .map(address -> new RaftMember(replica, address))
+                        .orElseThrow(() -> new IllegalStateException("replica on unregistered node " + replica)))
+                .toList();
+    }
+
+    private void hold(PartitionId id, String name, PartitionAssignment assignment, MetadataImage image) {
+        List<RaftMember> members = members(assignment, image);
+        boolean whole = open(id.asUuid(), name, () -> groups.add(id.asUuid(), members, history(id)));
+        boolean othersHaveIt = members.size() > 1;
+        // A reassignment in progress is finished first; it may move this replica elsewhere anyway.
+        if (!whole && othersHaveIt && image.membership().reassignment(id).isEmpty()) {
+            reports.accept(new MembershipCommand.RebuildReplica(id, nodeId));
+        }
+    }
+
+    private ReplicaHistory history(PartitionId id) throws IOException {
+        return blank.contains(id) ? newReplicas.open(id) : ReplicaHistory.HELD_ENTRIES;
+    }
+
+    /** A replica is being added on this node. If it must not be opened yet, it stays as it is. */
+    private void takePart(Reassignment changing, String name, List<RaftMember> members) {
+        UUID group = changing.partition().asUuid();
+        switch (changing.phase()) {
+            case ADDING -> {
+                if (!open(group, name, () -> groups.join(group, members))) {
+                    reports.accept(new MembershipCommand.RebuildReplica(changing.partition(), nodeId));
+                }
+            }
+            case WIPING ->
+                delete(group, name + ", to be rebuilt", () -> reports.accept(new MembershipCommand.StepDone(changing)));
+            case QUEUED, REVERTING, REMOVING -> succeeded(group, name);
+        }
+    }
+
+    /** Returns false if the replica is quarantined: another attempt would not help. */
+    private boolean open(UUID group, String name, Opening opening) {
+        if (alreadyOpen.contains(group)) {
+            succeeded(group, name);
+            return true;
+        }
+        try {
+            opening.run();
+            replicas.serve(PartitionId.fromUuid(group));
+            succeeded(group, name);
+            LOG.info("opened replica of {} ({})", name, group);
+        } catch (GroupQuarantinedException e) {
+            // The node can serve all its other replicas.
+            failing.remove(group);
+            return false;
+        } catch (IOException | RuntimeException e) {
+            failed(group, "cannot open replica of " + name, e);
+        }
+        return true;
+    }
+
+    /** Returns whether the group is deleted. */
+    private boolean close(UUID group, MetadataImage image) {
+        PartitionId id = PartitionId.fromUuid(group);
+        if (image.deletedTopics().contains(id.topicId())) {
+            return delete(group, "of a deleted topic", () -> {});
+        } else if (image.membership().hasLeft(id, nodeId)) {
+            return delete(group, "that has left this node", () -> {});
+        } else if (unexplained.add(group)) {
+            LOG.warn("the metadata knows nothing of group {}; it is kept", group);
+        }
+        return false;
+    }
+
+    /**
+     * @param then runs once all files are deleted
+     * @return false if it failed
+     */
+    private boolean delete(UUID group, String what, Runnable then) {
+        PartitionId id = PartitionId.fromUuid(group);
+        try {
+            boolean was = groups.open().contains(group) || replicas.onDisk().contains(id);
+            replicas.retire(id);
+            groups.remove(group);
+            replicas.discard(id);
+            succeeded(group, group.toString());
+            if (was) {
+                LOG.info("deleted replica {} {}", group, what);
+            }
+            then.run();
+            return true;
+        } catch (IOException | RuntimeException e) {
+            failed(group, "cannot delete replica " + what, e);
+            return false;
+        }
+    }
+
+    /**
+     * Until this is reported, an empty replica counts as a new one. So it is reported only once the entries are
+     * durable.
+     */
+    private void reportBegun() {
+        List<PartitionId> begun = new ArrayList<>();
+        for (PartitionId partition : blank) {
+            if (groups.status(partition.asUuid())
+                    .filter(status -> status.commitIndex() >= 0)
+                    .isPresent()) {
+                begun.add(partition);
+            }
+        }
+        if (!begun.isEmpty()) {
+            reports.accept(new MembershipCommand.ReplicasBegun(nodeId, begun));
+        }
+    }
+
+    /** Reports every replica that should be deleted and is, including those deleted before a crash. */
+    private void reportDeleted(Set<UUID> kept, MetadataImage image) {
+        image.membership().departed().forEach((partition, nodeIds) -> {
+            UUID group = partition.asUuid();
+            if (nodeIds.contains(nodeId) && !kept.contains(group) && !failing.containsKey(group)) {
+                reports.accept(new MembershipCommand.ReplicaDeleted(partition, nodeId));
+            }
+        });
+    }
+
+    private void succeeded(UUID group, String name) {
+        if (failing.remove(group) != null) {
+            LOG.info("{} has recovered", name);
+        }
+    }
+
+    private void failed(UUID group, String what, Exception failure) {
+        String reason = failure.toString();
+        if (!Objects.equals(failing.put(group, reason), reason)) {
+            LOG.warn("{} ({}); it will be tried again", what, group, failure);
+        }
+    }
+}

@@ -1,5 +1,0 @@
-/** The gRPC front: converts between messages and request handlers. It makes no decisions. */
-@NullMarked
-package io.raftlog.broker.grpc;
-
-import org.jspecify.annotations.NullMarked;

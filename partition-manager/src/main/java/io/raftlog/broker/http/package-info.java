@@ -1,5 +1,0 @@
-/** The port for health checks and metrics. */
-@NullMarked
-package io.raftlog.broker.http;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,197 @@
+package io.raftlog.broker.listener.grpc;
+
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallExecutorSupplier;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftlog.broker.api.Handlers;
+import io.raftlog.broker.api.NodeMeter;
+import io.raftlog.broker.group.GroupHandlers;
+import io.raftlog.broker.listener.network.BoundedAcceptor;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.protocol.v1.PeerGrpc;
+import io.raftlog.record.RecordBatch;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The gRPC server for clients.
+ *
+ * <p>Thread-safe.
+ */
+public final class GrpcFront implements AutoCloseable {
+    /** Well above the largest batch: a slightly larger one gets an error that names it, not a broken stream. */
+    private static final int MAX_REQUEST_BYTES = RecordBatch.MAX_BYTES + (4 << 20);
+
+    /** raftlog's clients send a few hundred bytes of headers. */
+    private static final int MAX_METADATA_BYTES = 8 * 1024;
+
+    private static final int MAX_CONNECTIONS = 2_000;
+    private static final int MAX_CONNECTIONS_OF_ONE_ADDRESS = 1_000;
+    private static final int MAX_CALLS_PER_CONNECTION = 1024;
+    /** Cancelled calls within the window. A consumer cancels a fetch when it seeks. */
+    private static final int MAX_RESETS = 1_000;
+
+    private static final int RESET_WINDOW_SECONDS = 10;
+    /** For connections without a call; a producer's stream is one. The client connects again when it needs to. */
+    private static final Duration MAX_IDLE = Duration.ofMinutes(5);
+
+    private static final Duration KEEP_ALIVE = Duration.ofSeconds(30);
+    private static final Duration KEEP_ALIVE_ANSWER = Duration.ofSeconds(10);
+    private static final Duration CLIENTS_KEEP_ALIVE_AT_MOST_EVERY = Duration.ofSeconds(5);
+    private static final Duration LAST_ANSWERS = Duration.ofMillis(500);
+
+    private final Server server;
+    private final NodeAddress listen;
+    private final EventLoopGroup network;
+    private final CallLimits limits;
+
+    private GrpcFront(Server server, NodeAddress listen, EventLoopGroup network, CallLimits limits) {
+        this.server = server;
+        this.listen = listen;
+        this.network = network;
+        this.limits = limits;
+    }
+
+    /**
+     * Starts the server.
+     *
+     * @param maxBytesPerStream received from one producer's stream and not yet answered
+     * @param executor runs the handlers
+     * @param peers serves heartbeats and pre-votes; never delayed by client requests
+     * @param seeds sends replica files to other nodes
+     * @throws IOException if the address cannot be bound
+     */
+    public static GrpcFront start(
+            NodeAddress listen,
+            Handlers handlers,
+            GroupHandlers groups,
+            int maxBytesPerStream,
+            Executor executor,
+            PeerService peers,
+            SeedService seeds)
+            throws IOException {
+        return start(listen, handlers, groups, maxBytesPerStream, executor, peers, seeds, new CallLimits());
+    }
+
+    static GrpcFront start(
+            NodeAddress listen,
+            Handlers handlers,
+            GroupHandlers groups,
+            int maxBytesPerStream,
+            Executor executor,
+            PeerService peers,
+            SeedService seeds,
+            CallLimits limits)
+            throws IOException {
+        CallerErrorLogFilter.keepOutOfTheLog();
+        EventLoopGroup network = new MultiThreadIoEventLoopGroup(
+                new DefaultThreadFactory("raftlog-network", true), NioIoHandler.newFactory());
+        try {
+            return new GrpcFront(
+                    server(listen, handlers, groups, maxBytesPerStream, executor, peers, seeds, network, limits)
+                            .start(),
+                    listen,
+                    network,
+                    limits);
+        } catch (IOException | RuntimeException e) {
+            limits.close();
+            network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+            throw e;
+        }
+    }
+
+    private static Server server(
+            NodeAddress listen,
+            Handlers handlers,
+            GroupHandlers groups,
+            int maxBytesPerStream,
+            Executor executor,
+            PeerService peers,
+            SeedService seeds,
+            EventLoopGroup network,
+            CallLimits limits) {
+        return NettyServerBuilder.forAddress(new InetSocketAddress(listen.host(), listen.port()))
+                .channelFactory(() -> new BoundedAcceptor(
+                        MAX_CONNECTIONS,
+                        MAX_CONNECTIONS_OF_ONE_ADDRESS,
+                        "let the threads of a program share one client"))
+                .bossEventLoopGroup(network)
+                .workerEventLoopGroup(network)
+                .executor(executor)
+                .callExecutor(peersAtOnce(executor))
+                .maxInboundMessageSize(MAX_REQUEST_BYTES)
+                .maxInboundMetadataSize(MAX_METADATA_BYTES)
+                .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
+                .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
+                .maxConnectionIdle(MAX_IDLE.toMillis(), TimeUnit.MILLISECONDS)
+                .keepAliveTime(KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS)
+                .keepAliveTimeout(KEEP_ALIVE_ANSWER.toMillis(), TimeUnit.MILLISECONDS)
+                .permitKeepAliveTime(CLIENTS_KEEP_ALIVE_AT_MOST_EVERY.toMillis(), TimeUnit.MILLISECONDS)
+                .permitKeepAliveWithoutCalls(true)
+                .addStreamTracerFactory(limits)
+                .intercept(new OwnClusterOnly(peers.clusterId()))
+                .addService(counted(handlers, new BrokerService(handlers, maxBytesPerStream).bindService()))
+                .addService(counted(handlers, new ClusterService(handlers).bindService()))
+                .addService(counted(
+                        handlers, ServerInterceptors.intercept(new GroupService(groups), new CallerAddresses())))
+                .addService(counted(
+                        handlers,
+                        new TransactionService(groups.transactions(), groups.query()::topics, InstantSource.system())
+                                .bindService()))
+                .addService(MessageGuard.around(peers.bindService()))
+                .addService(MessageGuard.around(seeds.bindService()))
+                .build();
+    }
+
+    private static ServerServiceDefinition counted(Handlers handlers, ServerServiceDefinition service) {
+        ServerServiceDefinition guarded = MessageGuard.around(service);
+        return handlers.meter() == NodeMeter.NONE
+                ? guarded
+                : ServerInterceptors.intercept(guarded, new AnswerCounter(handlers.meter()));
+    }
+
+    private static ServerCallExecutorSupplier peersAtOnce(Executor executor) {
+        return new ServerCallExecutorSupplier() {
+            @Override
+            public <Q, A> Executor getExecutor(ServerCall<Q, A> call, Metadata metadata) {
+                boolean peer =
+                        PeerGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName());
+                return peer ? Runnable::run : executor;
+            }
+        };
+    }
+
+    /** The address it listens on, with the bound port if port 0 was requested. */
+    public NodeAddress address() {
+        return new NodeAddress(listen.host(), server.getPort());
+    }
+
+    /** Accepts no new calls, gives running ones a short time to finish, and cancels the rest. */
+    @Override
+    public void close() {
+        server.shutdown();
+        try {
+            if (!server.awaitTermination(LAST_ANSWERS.toMillis(), TimeUnit.MILLISECONDS)) {
+                server.shutdownNow().awaitTermination(LAST_ANSWERS.toMillis(), TimeUnit.MILLISECONDS);
+            }
+        } catch (InterruptedException e) {
+            server.shutdownNow();
+            Thread.currentThread().interrupt();
+        } finally {
+            limits.close();
+            network.shutdownGracefully(0, LAST_ANSWERS.toMillis(), TimeUnit.MILLISECONDS);
+        }
+    }
+}

@@ -1,0 +1,87 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.LatestTransaction;
+import io.raftlog.partition.LocalPartition;
+import io.raftlog.partition.PartitionCheckpoint.Producer;
+import io.raftlog.partition.RecentBatch;
+import io.raftlog.protocol.Names;
+import io.raftlog.record.Sequences;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.DescribeProducersResponseData;
+import org.apache.kafka.common.message.DescribeProducersResponseData.PartitionResponse;
+import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerState;
+import org.apache.kafka.common.message.DescribeProducersResponseData.TopicResponse;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DescribeProducersRequest;
+
+/**
+ * Tells which producers a partition remembers.
+ *
+ * <p>Thread-safe.
+ */
+final class ActiveProducerRequests {
+    private final KafkaBackend backend;
+
+    ActiveProducerRequests(KafkaBackend backend) {
+        this.backend = backend;
+    }
+
+    void serveIn(KafkaApis apis) {
+        apis.<DescribeProducersRequest>serve(
+                ApiKeys.DESCRIBE_PRODUCERS,
+                (context, request) ->
+                        CompletableFuture.supplyAsync(() -> describe(request.data()), backend.executor()));
+    }
+
+    private DescribeProducersResponseData describe(DescribeProducersRequestData request) {
+        return new DescribeProducersResponseData()
+                .setTopics(request.topics().stream()
+                        .map(topic -> new TopicResponse()
+                                .setName(topic.name())
+                                .setPartitions(topic.partitionIndexes().stream()
+                                        .map(partition -> describe(topic.name(), partition))
+                                        .toList()))
+                        .toList());
+    }
+
+    private PartitionResponse describe(String topic, int partition) {
+        var response = new PartitionResponse().setPartitionIndex(partition);
+        Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, partition);
+        Optional<LocalPartition> here = id.flatMap(backend.partitions()::find);
+        if (!Names.isName(topic)) {
+            return response.setErrorCode(Errors.INVALID_TOPIC_EXCEPTION.code());
+        } else if (id.isEmpty()) {
+            return response.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+        } else if (here.isEmpty() || here.get().leadingEpoch() == 0) {
+            return response.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
+        }
+        return response.setActiveProducers(here.get().producers().stream()
+                .map(ActiveProducerRequests::state)
+                .toList());
+    }
+
+    private static ProducerState state(Producer producer) {
+        ProducerState state = new ProducerState()
+                .setProducerId(producer.id())
+                .setProducerEpoch(producer.epoch())
+                .setLastTimestamp(producer.lastTimestamp());
+        LatestTransaction transaction = producer.transaction();
+        if (transaction != null && transaction.open()) {
+            state.setCurrentTxnStartOffset(transaction.firstOffset());
+        }
+        // All markers have coordinator epoch 0.
+        state.setCoordinatorEpoch(transaction == null || transaction.open() ? -1 : 0);
+        List<RecentBatch> newest = producer.newest();
+        if (!newest.isEmpty()) {
+            RecentBatch last = newest.get(newest.size() - 1);
+            state.setLastSequence(Sequences.plus(last.baseSequence(), last.count() - 1));
+        }
+        return state;
+    }
+}

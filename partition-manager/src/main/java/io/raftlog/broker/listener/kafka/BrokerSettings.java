@@ -1,0 +1,142 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.model.NodeAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
+import org.apache.kafka.server.config.ServerTopicConfigSynonyms;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of this node: those of its configuration file, and what holds here under the names of Kafka's brokers, which
+ * consoles and Connect read. All are read-only. The empty name stands for the dynamic settings of all brokers: there are none.
+ *
+ * <p>Thread-safe.
+ */
+final class BrokerSettings implements ConfigResources {
+    /** The settings of a node that have another name in Kafka. */
+    private static final Map<String, String> KAFKA_NAMES = Map.of(
+            "node.id", "broker.id",
+            "data.dir", "log.dirs",
+            "default.partitions", "num.partitions");
+
+    private final KafkaBackend backend;
+
+    BrokerSettings(KafkaBackend backend) {
+        this.backend = backend;
+    }
+
+    /** Throws {@link InvalidRequestException} unless the name of a resource is this node's id. */
+    static void requireThisNode(String name, KafkaBackend backend) {
+        if (!name.equals(String.valueOf(backend.nodeId()))) {
+            throw new InvalidRequestException("this is node " + backend.nodeId() + ", not \"" + name + "\"");
+        }
+    }
+
+    @Override
+    public CompletableFuture<List<String>> names() {
+        return CompletableFuture.completedFuture(backend.brokers().stream()
+                .map(broker -> String.valueOf(broker.nodeId()))
+                .toList());
+    }
+
+    @Override
+    public CompletableFuture<List<Setting>> describe(String name) {
+        if (name.isEmpty()) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        requireThisNode(name, backend);
+        SortedMap<String, Setting> settings = new TreeMap<>();
+        addFixed(settings);
+        addTopicDefaults(settings);
+        addConfigured(settings);
+        return CompletableFuture.completedFuture(List.copyOf(settings.values()));
+    }
+
+    private void addFixed(Map<String, Setting> settings) {
+        NodeAddress listen = backend.config().kafka().orElseThrow().listen();
+        add(settings, "listeners", "PLAINTEXT://" + listen, ConfigDef.Type.LIST, true, null);
+        add(
+                settings,
+                "advertised.listeners",
+                "PLAINTEXT://" + backend.address().get(),
+                ConfigDef.Type.LIST,
+                true,
+                null);
+        add(settings, "process.roles", "broker,controller", ConfigDef.Type.LIST, true, null);
+        add(settings, "broker.rack", null, ConfigDef.Type.STRING, false, null);
+        for (String alwaysOn : List.of("delete.topic.enable", "log.cleaner.enable", "auto.leader.rebalance.enable")) {
+            add(settings, alwaysOn, "true", ConfigDef.Type.BOOLEAN, false, null);
+        }
+    }
+
+    private void addTopicDefaults(Map<String, Setting> settings) {
+        int replicationFactor = backend.config().topicDefaults().replicationFactor();
+        for (Setting setting : new TopicSettings(backend).of(Map.of(), replicationFactor)) {
+            String name = ServerTopicConfigSynonyms.TOPIC_CONFIG_SYNONYMS.get(setting.name());
+            boolean isSet = setting.source() == ConfigSource.STATIC_BROKER_CONFIG;
+            if (name != null) {
+                add(settings, name, setting.value(), setting.type(), isSet, setting.documentation());
+            }
+            if (setting.name().equals(TopicConfig.RETENTION_MS_CONFIG)) {
+                add(settings, "log.retention.hours", hours(setting), ConfigDef.Type.INT, isSet, null);
+            } else if (setting.name().equals(TopicConfig.SEGMENT_MS_CONFIG)) {
+                add(settings, "log.roll.hours", hours(setting), ConfigDef.Type.INT, isSet, null);
+            }
+        }
+    }
+
+    private static String hours(Setting milliseconds) {
+        return String.valueOf(TimeUnit.MILLISECONDS.toHours(Long.parseLong(String.valueOf(milliseconds.value()))));
+    }
+
+    private void addConfigured(Map<String, Setting> settings) {
+        NodeConfig config = backend.config();
+        for (ConfigDef.ConfigKey key : NodeConfig.definitions().configKeys().values()) {
+            String value = ConfigDef.convertToString(config.values().get(key.name), key.type);
+            boolean isSet = config.set().containsKey(key.name);
+            add(settings, key.name, value, key.type, isSet, key.documentation);
+            add(settings, KAFKA_NAMES.getOrDefault(key.name, key.name), value, key.type, isSet, key.documentation);
+        }
+    }
+
+    private static void add(
+            Map<String, Setting> settings,
+            String name,
+            @Nullable String value,
+            ConfigDef.@Nullable Type type,
+            boolean isSet,
+            @Nullable String documentation) {
+        ConfigSource source = isSet ? ConfigSource.STATIC_BROKER_CONFIG : ConfigSource.DEFAULT_CONFIG;
+        List<Synonym> synonyms = value == null ? List.of() : List.of(new Synonym(name, value, source));
+        settings.put(name, new Setting(name, value, source, true, type, documentation, synonyms));
+    }
+
+    /** Deletions succeed: Kafka's tools delete the throttles of all brokers after each reassignment. */
+    @Override
+    public CompletableFuture<?> alter(String name, ConfigChange change, boolean validateOnly) {
+        if (!name.isEmpty()) {
+            requireThisNode(name, backend);
+        }
+        for (ConfigChange.Operation operation : change.operations()) {
+            if (operation.type() != OpType.DELETE) {
+                throw new InvalidRequestException(operation.key() + " cannot be changed while a node runs ("
+                        + (operation.key().endsWith(".replication.throttled.rate")
+                                ? "leave out --throttle; seed.max.bytes.per.second in each node's configuration limits"
+                                        + " all moves"
+                                : "a node's settings are in its configuration file")
+                        + ")");
+            }
+        }
+        return CompletableFuture.completedFuture(null);
+    }
+}

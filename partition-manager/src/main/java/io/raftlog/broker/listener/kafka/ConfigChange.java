@@ -1,0 +1,94 @@
+package io.raftlog.broker.listener.kafka;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's change to the settings of one resource. The constructor throws {@link InvalidRequestException} if a key comes
+ * twice or lacks its value.
+ *
+ * <p>Immutable.
+ *
+ * @param replacesAll whether settings that no operation names are deleted, as AlterConfigs does it
+ */
+record ConfigChange(List<Operation> operations, boolean replacesAll) {
+    /** @param value null only for {@code DELETE} */
+    record Operation(OpType type, String key, @Nullable String value) {
+        static Operation of(byte type, String key, @Nullable String value) {
+            OpType known = OpType.forId(type);
+            if (known == null) {
+                throw new InvalidRequestException("unknown operation " + type + " for " + key);
+            }
+            return new Operation(known, key, value);
+        }
+    }
+
+    ConfigChange {
+        operations = List.copyOf(operations);
+        Set<String> keys = new HashSet<>();
+        for (Operation operation : operations) {
+            if (!keys.add(operation.key())) {
+                throw new InvalidRequestException(operation.key() + " is changed twice");
+            } else if (operation.value() == null && operation.type() != OpType.DELETE) {
+                throw new InvalidRequestException(operation.key() + " has no value");
+            }
+        }
+    }
+
+    /** Whether the result depends on what is set now. */
+    boolean isRelative() {
+        return replacesAll
+                || operations.stream()
+                        .anyMatch(
+                                operation -> operation.type() == OpType.APPEND || operation.type() == OpType.SUBTRACT);
+    }
+
+    /**
+     * What is set after the change. The values are not validated.
+     *
+     * @param set what is set before it
+     * @throws InvalidConfigurationException if elements are added to or removed from a setting that is no list
+     */
+    Map<String, String> applyTo(Map<String, String> set, ConfigDef definitions) {
+        Map<String, String> after = new HashMap<>(replacesAll ? Map.of() : set);
+        for (Operation operation : operations) {
+            String key = operation.key();
+            switch (operation.type()) {
+                case DELETE -> after.remove(key);
+                case SET -> after.put(key, Objects.requireNonNull(operation.value()));
+                case APPEND, SUBTRACT -> after.put(key, changedList(operation, set.get(key), definitions));
+            }
+        }
+        return after;
+    }
+
+    private static String changedList(Operation operation, @Nullable String set, ConfigDef definitions) {
+        ConfigDef.ConfigKey key = definitions.configKeys().get(operation.key());
+        if (key == null || key.type != ConfigDef.Type.LIST) {
+            throw new InvalidConfigurationException(
+                    operation.key() + " is not a list, so " + operation.type() + " does not apply (use SET)");
+        }
+        String before = set == null ? ConfigDef.convertToString(key.defaultValue, key.type) : set;
+        List<String> elements = new ArrayList<>(List.of(before.split(",", -1)));
+        elements.removeIf(String::isEmpty);
+        // As in Kafka, elements are compared with their spaces, and trailing commas are dropped.
+        for (String named : Objects.requireNonNull(operation.value()).split(",", 0)) {
+            if (operation.type() == OpType.SUBTRACT) {
+                elements.remove(named);
+            } else if (!elements.contains(named)) {
+                elements.add(named);
+            }
+        }
+        return String.join(",", elements);
+    }
+}

@@ -1,0 +1,226 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.broker.listener.kafka.ConfigChange.Operation;
+import io.raftlog.broker.listener.kafka.ConfigResources.Setting;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsSynonym;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.message.ListConfigResourcesResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AlterConfigsRequest;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
+import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
+import org.apache.kafka.common.requests.ListConfigResourcesRequest;
+
+/**
+ * Lists, shows and changes settings. Each type of resource has its {@link ConfigResources}.
+ *
+ * <p>Thread-safe.
+ */
+final class ConfigRequests {
+    private final Map<ConfigResource.Type, ConfigResources> types = new EnumMap<>(ConfigResource.Type.class);
+
+    private record Resource(byte type, String name) {}
+
+    ConfigRequests(KafkaBackend backend) {
+        types.put(ConfigResource.Type.TOPIC, new TopicSettings(backend));
+        types.put(ConfigResource.Type.BROKER, new BrokerSettings(backend));
+        types.put(ConfigResource.Type.BROKER_LOGGER, new LoggerSettings(backend));
+        types.put(ConfigResource.Type.GROUP, new GroupConfigResources(backend));
+        types.put(ConfigResource.Type.CLIENT_METRICS, new ClientMetricsSettings());
+    }
+
+    void serveIn(KafkaApis apis) {
+        apis.<DescribeConfigsRequest>serve(ApiKeys.DESCRIBE_CONFIGS, (context, request) -> describe(request.data()));
+        apis.<ListConfigResourcesRequest>serve(ApiKeys.LIST_CONFIG_RESOURCES, (context, request) -> list(request));
+        apis.<IncrementalAlterConfigsRequest>serve(
+                ApiKeys.INCREMENTAL_ALTER_CONFIGS, (context, request) -> alter(request.data()));
+        apis.<AlterConfigsRequest>serve(ApiKeys.ALTER_CONFIGS, (context, request) -> replace(request.data()));
+    }
+
+    private ConfigResources ofType(byte type) {
+        ConfigResources resources = types.get(ConfigResource.Type.forId(type));
+        if (resources == null) {
+            throw new InvalidRequestException("unknown resource type " + type);
+        }
+        return resources;
+    }
+
+    private CompletableFuture<ListConfigResourcesResponseData> list(ListConfigResourcesRequest request) {
+        Set<Byte> supported = request.supportedResourceTypes();
+        List<Byte> asked = request.data().resourceTypes();
+        if (!supported.containsAll(asked)) {
+            return CompletableFuture.completedFuture(
+                    new ListConfigResourcesResponseData().setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
+        }
+        return ApiResults.attempt(
+                () -> ApiResults.all((asked.isEmpty() ? supported : Set.copyOf(asked))
+                                .stream()
+                                        .sorted(Comparator.reverseOrder())
+                                        .map(this::list)
+                                        .toList())
+                        .thenApply(lists -> new ListConfigResourcesResponseData()
+                                .setConfigResources(
+                                        lists.stream().flatMap(List::stream).toList())),
+                error -> new ListConfigResourcesResponseData()
+                        .setErrorCode(error.error().code()));
+    }
+
+    private CompletableFuture<List<ListConfigResourcesResponseData.ConfigResource>> list(byte type) {
+        return ofType(type)
+                .names()
+                .thenApply(names -> names.stream()
+                        .map(name -> new ListConfigResourcesResponseData.ConfigResource()
+                                .setResourceType(type)
+                                .setResourceName(name))
+                        .toList());
+    }
+
+    private CompletableFuture<DescribeConfigsResponseData> describe(DescribeConfigsRequestData request) {
+        if (request.resources().stream()
+                .anyMatch(resource ->
+                        ConfigResource.Type.forId(resource.resourceType()) == ConfigResource.Type.UNKNOWN)) {
+            // Kafka refuses the whole request.
+            return CompletableFuture.completedFuture(new DescribeConfigsResponseData()
+                    .setResults(request.resources().stream()
+                            .map(resource -> result(resource)
+                                    .setErrorCode(Errors.INVALID_REQUEST.code())
+                                    .setErrorMessage("the request has an unknown resource type"))
+                            .toList()));
+        }
+        return ApiResults.all(request.resources().stream()
+                        .map(resource -> describe(resource, request))
+                        .toList())
+                .thenApply(results -> new DescribeConfigsResponseData().setResults(results));
+    }
+
+    private CompletableFuture<DescribeConfigsResult> describe(
+            DescribeConfigsResource resource, DescribeConfigsRequestData request) {
+        Set<String> keys = resource.configurationKeys() == null ? Set.of() : Set.copyOf(resource.configurationKeys());
+        return ApiResults.attempt(
+                () -> ofType(resource.resourceType())
+                        .describe(resource.resourceName())
+                        .thenApply(settings -> result(resource)
+                                .setConfigs(settings.stream()
+                                        .filter(setting -> keys.isEmpty() || keys.contains(setting.name()))
+                                        .map(setting -> entry(setting, request))
+                                        .toList())),
+                error -> result(resource).setErrorCode(error.error().code()).setErrorMessage(error.message()));
+    }
+
+    private static DescribeConfigsResult result(DescribeConfigsResource resource) {
+        return new DescribeConfigsResult()
+                .setResourceType(resource.resourceType())
+                .setResourceName(resource.resourceName());
+    }
+
+    private static DescribeConfigsResourceResult entry(Setting setting, DescribeConfigsRequestData request) {
+        ConfigType type = setting.type() == null
+                ? ConfigType.UNKNOWN
+                : ConfigType.valueOf(setting.type().name());
+        var entry = new DescribeConfigsResourceResult()
+                .setName(setting.name())
+                .setValue(setting.value())
+                .setConfigSource(setting.source().id())
+                .setReadOnly(setting.readOnly())
+                .setConfigType(type.id());
+        if (setting.type() != null) {
+            entry.setDocumentation(request.includeDocumentation() ? setting.documentation() : null);
+        }
+        if (request.includeSynonyms()) {
+            entry.setSynonyms(setting.synonyms().stream()
+                    .map(synonym -> new DescribeConfigsSynonym()
+                            .setName(synonym.name())
+                            .setValue(synonym.value())
+                            .setSource(synonym.source().id()))
+                    .toList());
+        }
+        return entry;
+    }
+
+    private CompletableFuture<IncrementalAlterConfigsResponseData> alter(IncrementalAlterConfigsRequestData request) {
+        Set<Resource> duplicates =
+                Duplicates.of(request.resources(), entry -> new Resource(entry.resourceType(), entry.resourceName()));
+        return ApiResults.all(request.resources().stream()
+                        .map(entry -> alter(
+                                        new Resource(entry.resourceType(), entry.resourceName()),
+                                        duplicates,
+                                        () -> change(entry),
+                                        request.validateOnly())
+                                .thenApply(
+                                        error -> new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
+                                                .setResourceType(entry.resourceType())
+                                                .setResourceName(entry.resourceName())
+                                                .setErrorCode(error.error().code())
+                                                .setErrorMessage(error.message())))
+                        .toList())
+                .thenApply(results -> new IncrementalAlterConfigsResponseData().setResponses(results));
+    }
+
+    private static ConfigChange change(IncrementalAlterConfigsRequestData.AlterConfigsResource entry) {
+        return new ConfigChange(
+                entry.configs().stream()
+                        .map(config -> Operation.of(config.configOperation(), config.name(), config.value()))
+                        .toList(),
+                false);
+    }
+
+    private CompletableFuture<AlterConfigsResponseData> replace(AlterConfigsRequestData request) {
+        Set<Resource> duplicates =
+                Duplicates.of(request.resources(), entry -> new Resource(entry.resourceType(), entry.resourceName()));
+        return ApiResults.all(request.resources().stream()
+                        .map(entry -> alter(
+                                        new Resource(entry.resourceType(), entry.resourceName()),
+                                        duplicates,
+                                        () -> change(entry),
+                                        request.validateOnly())
+                                .thenApply(error -> new AlterConfigsResponseData.AlterConfigsResourceResponse()
+                                        .setResourceType(entry.resourceType())
+                                        .setResourceName(entry.resourceName())
+                                        .setErrorCode(error.error().code())
+                                        .setErrorMessage(error.message())))
+                        .toList())
+                .thenApply(results -> new AlterConfigsResponseData().setResponses(results));
+    }
+
+    private static ConfigChange change(AlterConfigsRequestData.AlterConfigsResource entry) {
+        return new ConfigChange(
+                entry.configs().stream()
+                        .map(config -> new Operation(OpType.SET, config.name(), config.value()))
+                        .toList(),
+                true);
+    }
+
+    private CompletableFuture<ApiError> alter(
+            Resource resource, Set<Resource> duplicates, Supplier<ConfigChange> change, boolean validateOnly) {
+        if (duplicates.contains(resource)) {
+            return CompletableFuture.completedFuture(
+                    new ApiError(Errors.INVALID_REQUEST, "the request names this resource more than once"));
+        }
+        return ApiResults.attempt(
+                () -> ofType(resource.type())
+                        .alter(resource.name(), change.get(), validateOnly)
+                        .thenApply(done -> ApiError.NONE),
+                error -> error);
+    }
+}

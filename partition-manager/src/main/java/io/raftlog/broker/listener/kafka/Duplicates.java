@@ -1,0 +1,22 @@
+package io.raftlog.broker.listener.kafka;
+
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Function;
+
+/** Finds what a request names more than once. Kafka refuses all such entries, since their order means nothing. */
+final class Duplicates {
+    private Duplicates() {}
+
+    static <T, K> Set<K> of(Collection<T> entries, Function<T, K> key) {
+        Set<K> seen = new HashSet<>();
+        Set<K> duplicates = new HashSet<>();
+        for (T entry : entries) {
+            if (!seen.add(key.apply(entry))) {
+                duplicates.add(key.apply(entry));
+            }
+        }
+        return duplicates;
+    }
+}

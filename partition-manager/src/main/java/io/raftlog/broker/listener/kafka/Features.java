@@ -1,0 +1,74 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.metadata.MetadataCommand.ChangeTransactions;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
+import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
+import org.apache.kafka.common.message.UpdateFeaturesRequestData.FeatureUpdateKey;
+import org.apache.kafka.common.message.UpdateFeaturesResponseData;
+import org.apache.kafka.common.message.UpdateFeaturesResponseData.UpdatableFeatureResult;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.UpdateFeaturesRequest;
+import org.apache.kafka.server.common.GroupVersion;
+import org.apache.kafka.server.common.MetadataVersion;
+import org.apache.kafka.server.common.StreamsVersion;
+import org.apache.kafka.server.common.TransactionVersion;
+
+/**
+ * The feature levels of Kafka (KIP-584) that raftlog's behaviour matches. Clients choose their protocols by them, and consoles
+ * read the version of Kafka from {@code metadata.version}. They cannot be changed.
+ *
+ * <p>Immutable.
+ *
+ * @param clusterLevel what this node's copy of the metadata says
+ */
+record Features(int clusterLevel) {
+    private static final Map<String, Short> SUPPORTED = Map.of(
+            MetadataVersion.FEATURE_NAME, MetadataVersion.IBP_4_3_IV0.featureLevel(),
+            GroupVersion.FEATURE_NAME, GroupVersion.GV_1.featureLevel(),
+            StreamsVersion.FEATURE_NAME, StreamsVersion.SV_1.featureLevel(),
+            TransactionVersion.FEATURE_NAME, TransactionVersion.TV_2.featureLevel());
+
+    private SortedMap<String, Short> finalized() {
+        SortedMap<String, Short> levels = new TreeMap<>(SUPPORTED);
+        if (clusterLevel < ChangeTransactions.FIRST_LEVEL) {
+            levels.remove(TransactionVersion.FEATURE_NAME);
+        }
+        return levels;
+    }
+
+    ApiVersionsResponseData addTo(ApiVersionsResponseData response) {
+        new TreeMap<>(SUPPORTED)
+                .forEach((name, level) -> response.supportedFeatures()
+                        .add(new SupportedFeatureKey()
+                                .setName(name)
+                                .setMinVersion(level)
+                                .setMaxVersion(level)));
+        finalized()
+                .forEach((name, level) -> response.finalizedFeatures()
+                        .add(new FinalizedFeatureKey()
+                                .setName(name)
+                                .setMinVersionLevel(level)
+                                .setMaxVersionLevel(level)));
+        // Clients believe what comes with a higher number.
+        return response.setFinalizedFeaturesEpoch(clusterLevel);
+    }
+
+    /** Succeeds if the request asks for the present levels. */
+    UpdateFeaturesResponseData update(UpdateFeaturesRequest request) {
+        var response = new UpdateFeaturesResponseData().setErrorMessage(null);
+        for (FeatureUpdateKey update : request.data().featureUpdates()) {
+            short level = finalized().getOrDefault(update.feature(), (short) 0);
+            if (update.maxVersionLevel() != level) {
+                return new UpdateFeaturesResponseData()
+                        .setErrorCode(Errors.INVALID_UPDATE_VERSION.code())
+                        .setErrorMessage(update.feature() + " has level " + level + ", and raftlog supports no other");
+            }
+            response.results().add(new UpdatableFeatureResult().setFeature(update.feature()));
+        }
+        return response;
+    }
+}

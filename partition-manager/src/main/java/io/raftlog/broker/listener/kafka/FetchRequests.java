@@ -1,0 +1,260 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.broker.api.Answer;
+import io.raftlog.broker.api.FetchReply;
+import io.raftlog.broker.api.FetchReply.Fetched;
+import io.raftlog.broker.api.FetchRequest.Target;
+import io.raftlog.log.StoredBatches;
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.EpochEnd;
+import io.raftlog.partition.Isolation;
+import io.raftlog.partition.LocalPartition;
+import io.raftlog.partition.PartitionReplica.Status;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.random.RandomGenerator;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
+import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
+import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
+import org.apache.kafka.common.message.FetchResponseData.LeaderIdAndEpoch;
+import org.apache.kafka.common.message.FetchResponseData.NodeEndpoint;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.FetchResponse;
+
+/**
+ * Serves records.
+ *
+ * <p>Thread-safe.
+ */
+final class FetchRequests {
+    private static final short HAS_TOPIC_ID = 13;
+    /** From this version on a refusal names the leader, and where it is (KIP-951). */
+    private static final short NAMES_LEADER = 16;
+
+    /** In all sessions. Each takes some 200 bytes. */
+    private static final int MOST_PARTITIONS = 100_000;
+
+    /** A partition of a request, and its part of the response. */
+    private record Wanted(PartitionId id, FetchPartition asked, PartitionData data) {
+        boolean isReadable() {
+            return data.errorCode() == Errors.NONE.code() && !FetchResponse.isDivergingEpoch(data);
+        }
+
+        Target target() {
+            return new Target(id, asked.fetchOffset(), Math.max(1, asked.partitionMaxBytes()));
+        }
+    }
+
+    private final KafkaBackend backend;
+    private final FetchSessions sessions =
+            new FetchSessions(MOST_PARTITIONS, RandomGenerator.getDefault(), System::nanoTime);
+
+    FetchRequests(KafkaBackend backend) {
+        this.backend = backend;
+    }
+
+    void serveIn(KafkaApis apis) {
+        apis.<FetchRequest>serveReplies(ApiKeys.FETCH, (context, request) -> fetch(request.data(), request.version()));
+    }
+
+    private CompletableFuture<Reply> fetch(FetchRequestData request, short version) {
+        FetchSessions.Begun begun = sessions.begin(request, version >= HAS_TOPIC_ID);
+        if (begun instanceof FetchSessions.Refused refused) {
+            return CompletableFuture.completedFuture(Reply.of(
+                    new FetchResponseData().setErrorCode(refused.error().code())));
+        }
+        FetchSession session = (FetchSession) begun;
+        var response = new FetchResponseData();
+        List<Wanted> wanted = new ArrayList<>();
+        for (FetchTopic topic : session.wanted()) {
+            List<PartitionData> partitions = new ArrayList<>();
+            for (FetchPartition partition : topic.partitions()) {
+                PartitionData data = new PartitionData()
+                        .setPartitionIndex(partition.partition())
+                        .setHighWatermark(-1)
+                        .setRecords(MemoryRecords.EMPTY);
+                partitions.add(data);
+                Optional<PartitionId> id = backend.partition(topic.topic(), topic.topicId(), partition.partition());
+                Errors error = id.map(known -> check(known, partition, request))
+                        .orElseGet(() -> backend.unknown(topic.topicId(), version >= HAS_TOPIC_ID));
+                if (id.isEmpty()) {
+                    data.setErrorCode(error.code());
+                } else if (error != Errors.NONE) {
+                    refuse(data, id.get(), error, version, response);
+                } else {
+                    wanted.add(new Wanted(id.get(), partition, data));
+                }
+            }
+            response.responses()
+                    .add(new FetchableTopicResponse()
+                            .setTopic(topic.topic())
+                            .setTopicId(topic.topicId())
+                            .setPartitions(partitions));
+        }
+        CompletableFuture<Reply> reply = new CompletableFuture<>();
+        CompletableFuture<?>[] validated = wanted.stream()
+                .filter(one -> one.asked().lastFetchedEpoch() >= 0)
+                .map(one -> validateLastFetchedEpoch(one, version, response))
+                .toArray(CompletableFuture[]::new);
+        CompletableFuture.allOf(validated)
+                .thenRun(() -> read(request, response, wanted, version, session, reply))
+                .exceptionally(failure -> {
+                    reply.completeExceptionally(failure);
+                    return null;
+                });
+        return reply;
+    }
+
+    private Errors check(PartitionId id, FetchPartition asked, FetchRequestData request) {
+        // In a fetch, any negative epoch means none.
+        int epoch = Math.max(KafkaBackend.NO_LEADER_EPOCH, asked.currentLeaderEpoch());
+        Errors error = backend.checkLeaderEpoch(id, epoch);
+        if (error != Errors.NONE || !FetchRequest.isValidBrokerId(FetchRequest.replicaId(request))) {
+            return error;
+        }
+        // Replicas do not fetch here. These are Kafka's errors for a follower that it does not know.
+        return epoch == KafkaBackend.NO_LEADER_EPOCH ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.UNKNOWN_LEADER_EPOCH;
+    }
+
+    /** Tells a client whose last record is not in this log where the two logs part (KIP-595). */
+    private CompletableFuture<?> validateLastFetchedEpoch(Wanted wanted, short version, FetchResponseData response) {
+        FetchPartition asked = wanted.asked();
+        return backend.handlers()
+                .listOffsets()
+                .endOf(wanted.id(), asked.lastFetchedEpoch())
+                .thenAccept(answer -> {
+                    if (!(answer instanceof Answer.Given<Optional<EpochEnd>> given)) {
+                        refuse(wanted.data(), wanted.id(), Errors.NOT_LEADER_OR_FOLLOWER, version, response);
+                        return;
+                    }
+                    EpochEnd end = given.value().orElse(null);
+                    LocalPartition partition =
+                            backend.partitions().find(wanted.id()).orElse(null);
+                    Status status =
+                            partition == null ? null : partition.status().orElse(null);
+                    if (partition == null || status == null) {
+                        refuse(wanted.data(), wanted.id(), Errors.NOT_LEADER_OR_FOLLOWER, version, response);
+                    } else if (end == null || asked.fetchOffset() < status.logStartOffset()) {
+                        refuse(wanted.data(), wanted.id(), Errors.OFFSET_OUT_OF_RANGE, version, response);
+                    } else if (end.epoch() < asked.lastFetchedEpoch() || end.endOffset() < asked.fetchOffset()) {
+                        wanted.data()
+                                .setDivergingEpoch(new EpochEndOffset()
+                                        .setEpoch(end.epoch())
+                                        .setEndOffset(end.endOffset()))
+                                .setHighWatermark(status.highWatermark())
+                                .setLastStableOffset(Math.min(status.highWatermark(), partition.lastStableOffset()))
+                                .setLogStartOffset(status.logStartOffset())
+                                .setAbortedTransactions(null);
+                    }
+                });
+    }
+
+    private void read(
+            FetchRequestData request,
+            FetchResponseData response,
+            List<Wanted> wanted,
+            short version,
+            FetchSession session,
+            CompletableFuture<Reply> reply) {
+        List<Wanted> readable = wanted.stream().filter(Wanted::isReadable).toList();
+        // A client that waits would learn only later what is wrong with the other partitions.
+        boolean allReadable = readable.size()
+                == response.responses().stream()
+                        .mapToInt(topic -> topic.partitions().size())
+                        .sum();
+        Isolation isolation = isolation(request.isolationLevel());
+        CompletableFuture<FetchReply<StoredBatches>> read = backend.handlers()
+                .fetch()
+                .find(new io.raftlog.broker.api.FetchRequest(
+                        Duration.ofMillis(allReadable ? Math.max(0, request.maxWaitMs()) : 0),
+                        Math.max(0, request.minBytes()),
+                        Math.max(1, request.maxBytes()),
+                        readable.stream().map(Wanted::target).toList(),
+                        isolation));
+        read.whenComplete((fetched, failure) -> {
+            if (fetched == null) {
+                reply.completeExceptionally(failure);
+                return;
+            }
+            for (int i = 0; i < readable.size(); i++) {
+                fill(readable.get(i).data(), fetched.partitions().get(i), isolation, version, response);
+            }
+            if (FetchRequest.isValidBrokerId(FetchRequest.replicaId(request))) {
+                response.nodeEndpoints().clear(); // Kafka tells only clients where brokers are.
+            }
+            session.keepNews(response.responses());
+            response.setSessionId(sessions.idOf(session));
+            if (!reply.complete(new Reply(response, false, fetched::close))) {
+                fetched.close();
+            }
+        });
+        reply.whenComplete((done, failure) -> {
+            if (reply.isCancelled()) {
+                read.cancel(false);
+            }
+        });
+    }
+
+    static Isolation isolation(byte level) {
+        return level == IsolationLevel.READ_COMMITTED.id() ? Isolation.READ_COMMITTED : Isolation.READ_UNCOMMITTED;
+    }
+
+    private void fill(
+            PartitionData data,
+            Fetched<StoredBatches> fetched,
+            Isolation isolation,
+            short version,
+            FetchResponseData response) {
+        if (fetched.batches() instanceof Answer.Refused<StoredBatches> refused) {
+            refuse(data, fetched.partition(), KafkaErrors.of(refused.refusal().code()), version, response);
+        } else if (fetched.batches() instanceof Answer.Given<StoredBatches> batches) {
+            data.setRecords(new FetchedRecords(batches.value()))
+                    .setHighWatermark(fetched.highWatermark())
+                    .setLastStableOffset(fetched.lastStableOffset())
+                    .setLogStartOffset(fetched.logStartOffset())
+                    .setAbortedTransactions(
+                            isolation == Isolation.READ_UNCOMMITTED
+                                    ? null
+                                    : fetched.aborted().stream()
+                                            // One without records has only its marker here, and nothing to skip.
+                                            .filter(aborted -> aborted.firstOffset() < aborted.lastOffset())
+                                            .map(aborted -> new AbortedTransaction()
+                                                    .setProducerId(aborted.producerId())
+                                                    .setFirstOffset(aborted.firstOffset()))
+                                            .toList());
+        }
+    }
+
+    private void refuse(PartitionData data, PartitionId id, Errors error, short version, FetchResponseData response) {
+        data.setErrorCode(error.code()).setAbortedTransactions(null);
+        if (version < NAMES_LEADER || (error != Errors.NOT_LEADER_OR_FOLLOWER && error != Errors.FENCED_LEADER_EPOCH)) {
+            return;
+        }
+        backend.leader(id).ifPresent(leader -> {
+            data.setCurrentLeader(
+                    new LeaderIdAndEpoch().setLeaderId(leader.nodeId()).setLeaderEpoch(leader.epoch()));
+            // The epochs of several partitions are validated at the same time.
+            synchronized (response) {
+                backend.broker(leader.nodeId())
+                        .filter(broker -> response.nodeEndpoints().find(broker.nodeId()) == null)
+                        .ifPresent(broker -> response.nodeEndpoints()
+                                .add(new NodeEndpoint()
+                                        .setNodeId(broker.nodeId())
+                                        .setHost(broker.address().host())
+                                        .setPort(broker.address().port())));
+            }
+        });
+    }
+}

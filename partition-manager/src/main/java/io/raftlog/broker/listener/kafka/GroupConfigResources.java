@@ -1,0 +1,108 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.broker.group.hosted.GroupSettings;
+import io.raftlog.metadata.MetadataCommand.AlterGroupConfigs;
+import io.raftlog.metadata.MetadataImage;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
+import org.apache.kafka.coordinator.group.GroupConfig;
+
+/**
+ * The settings of groups (decision 060). Their names, defaults and bounds are those of the hosted coordinator.
+ *
+ * <p>Thread-safe.
+ */
+final class GroupConfigResources implements ConfigResources {
+    private final KafkaBackend backend;
+    private final GroupSettings settings;
+
+    GroupConfigResources(KafkaBackend backend) {
+        this.backend = backend;
+        this.settings = backend.config().timing().groups();
+    }
+
+    @Override
+    public CompletableFuture<Set<String>> names() {
+        return CompletableFuture.completedFuture(
+                backend.metadata().image().groupConfigs().byGroup().keySet());
+    }
+
+    @Override
+    public CompletableFuture<List<Setting>> describe(String groupId) {
+        requireName(groupId);
+        Map<String, String> set = backend.metadata().image().groupConfigs().of(groupId);
+        AbstractConfig node = settings.library();
+        return CompletableFuture.completedFuture(GroupConfig.CONFIG_DEF.configKeys().values().stream()
+                .map(key -> setting(key, set, node))
+                .toList());
+    }
+
+    private Setting setting(ConfigDef.ConfigKey key, Map<String, String> set, AbstractConfig node) {
+        List<Synonym> synonyms = new ArrayList<>();
+        if (set.containsKey(key.name)) {
+            Object value = ConfigDef.parseType(key.name, set.get(key.name), key.type);
+            synonyms.add(new Synonym(key.name, String.valueOf(value), ConfigSource.GROUP_CONFIG));
+        }
+        Optional<String> ofNode = GroupConfig.brokerSynonym(key.name);
+        String name = ofNode.orElse(key.name);
+        synonyms.add(new Synonym(
+                name,
+                String.valueOf(ofNode.isPresent() ? node.values().get(name) : key.defaultValue),
+                backend.config().set().containsKey(name)
+                        ? ConfigSource.STATIC_BROKER_CONFIG
+                        : ConfigSource.DEFAULT_CONFIG));
+        Synonym effective = synonyms.get(0);
+        return new Setting(
+                key.name, effective.value(), effective.source(), false, key.type, key.documentation, synonyms);
+    }
+
+    @Override
+    public CompletableFuture<?> alter(String groupId, ConfigChange change, boolean validateOnly) {
+        return backend.metadata().freshImage().thenApply(ApiResults::valueOf).thenCompose(image -> {
+            AlterGroupConfigs command = command(groupId, change, image);
+            return validateOnly
+                    ? CompletableFuture.completedFuture(image)
+                    : backend.metadata().change(command).thenApply(ApiResults::valueOf);
+        });
+    }
+
+    /** Names only the keys that the client changes, so that a concurrent change of others is kept. */
+    private AlterGroupConfigs command(String groupId, ConfigChange change, MetadataImage image) {
+        if (image.level() < AlterGroupConfigs.FIRST_LEVEL) {
+            throw new InvalidRequestException(
+                    "groups have no settings at this cluster level (raftlog cluster upgrade)");
+        }
+        Map<String, String> before = image.groupConfigs().of(groupId);
+        Map<String, String> after = change.applyTo(before, GroupConfig.CONFIG_DEF);
+        requireName(groupId);
+        settings.check(after).ifPresent(refusal -> {
+            throw new InvalidConfigurationException(refusal.message());
+        });
+        Map<String, String> set = new HashMap<>(after);
+        set.keySet()
+                .retainAll(change.operations().stream()
+                        .map(ConfigChange.Operation::key)
+                        .collect(Collectors.toSet()));
+        Set<String> unset = new HashSet<>(before.keySet());
+        unset.removeAll(after.keySet());
+        return new AlterGroupConfigs(groupId, set, unset, settings.maxGroups());
+    }
+
+    private static void requireName(String groupId) {
+        if (groupId.isEmpty()) {
+            throw new InvalidRequestException("the group has no name");
+        }
+    }
+}

@@ -1,0 +1,218 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.broker.group.hosted.KafkaGroups;
+import io.raftlog.broker.listener.kafka.KafkaBackend.Broker;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.SyncGroupResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ConsumerGroupDescribeRequest;
+import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
+import org.apache.kafka.common.requests.DeleteGroupsRequest;
+import org.apache.kafka.common.requests.DescribeGroupsRequest;
+import org.apache.kafka.common.requests.FindCoordinatorRequest;
+import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
+import org.apache.kafka.common.requests.HeartbeatRequest;
+import org.apache.kafka.common.requests.JoinGroupRequest;
+import org.apache.kafka.common.requests.JoinGroupResponse;
+import org.apache.kafka.common.requests.LeaveGroupRequest;
+import org.apache.kafka.common.requests.LeaveGroupResponse;
+import org.apache.kafka.common.requests.ListGroupsRequest;
+import org.apache.kafka.common.requests.OffsetCommitRequest;
+import org.apache.kafka.common.requests.OffsetDeleteRequest;
+import org.apache.kafka.common.requests.OffsetFetchRequest;
+import org.apache.kafka.common.requests.OffsetFetchResponse;
+import org.apache.kafka.common.requests.RequestContext;
+import org.apache.kafka.common.requests.StreamsGroupDescribeRequest;
+import org.apache.kafka.common.requests.StreamsGroupHeartbeatRequest;
+import org.apache.kafka.common.requests.StreamsGroupHeartbeatResponse.Status;
+import org.apache.kafka.common.requests.SyncGroupRequest;
+
+/**
+ * Groups of the classic protocol, consumer groups (KIP-848), streams groups (KIP-1071), and their offsets. The coordinator
+ * answers; here is what differs between versions.
+ *
+ * <p>Thread-safe.
+ */
+final class GroupRequests {
+    /** Before this version a request names one group and gets one coordinator. */
+    private static final short FIRST_OF_SEVERAL_COORDINATORS = 4;
+
+    /** A heartbeat waits this long for the leaders of new internal topics. It must stay well below a session. */
+    private static final int CREATE_TOPICS_TIMEOUT_MS = 3_000;
+
+    /** The topic exists after each of these answers, though perhaps without leaders yet. */
+    private static final Set<Errors> CREATED = Set.of(Errors.NONE, Errors.TOPIC_ALREADY_EXISTS);
+
+    private final KafkaBackend backend;
+    private final KafkaGroups groups;
+    private final TopicRequests topics;
+
+    /** @param topics creates the internal topics of streams groups */
+    GroupRequests(KafkaBackend backend, TopicRequests topics) {
+        this.topics = topics;
+        this.backend = backend;
+        this.groups = backend.groups();
+    }
+
+    void serveIn(KafkaApis apis) {
+        apis.<FindCoordinatorRequest>serve(
+                ApiKeys.FIND_COORDINATOR,
+                (context, request) ->
+                        CompletableFuture.completedFuture(coordinators(request.data(), request.version())));
+        apis.<JoinGroupRequest>serve(
+                ApiKeys.JOIN_GROUP,
+                (context, request) -> groups.join(context, request.data())
+                        .thenApply(joined -> new JoinGroupResponse(joined, request.version()).data()));
+        apis.<SyncGroupRequest>serve(ApiKeys.SYNC_GROUP, this::sync);
+        apis.<HeartbeatRequest>serve(
+                ApiKeys.HEARTBEAT, (context, request) -> groups.heartbeat(context, request.data()));
+        apis.<LeaveGroupRequest>serve(
+                ApiKeys.LEAVE_GROUP,
+                (context, request) -> groups.leave(context, request.normalizedData())
+                        .thenApply(left -> new LeaveGroupResponse(left, request.version()).data()));
+        apis.<StreamsGroupHeartbeatRequest>serve(
+                ApiKeys.STREAMS_GROUP_HEARTBEAT,
+                (context, request) -> groups.streamsHeartbeat(context, request.data())
+                        .thenCompose(result ->
+                                createInternalTopics(result.creatableTopics().values(), result.data())));
+        apis.<ConsumerGroupHeartbeatRequest>serve(
+                ApiKeys.CONSUMER_GROUP_HEARTBEAT,
+                (context, request) -> groups.consumerHeartbeat(context, request.data()));
+        apis.<OffsetCommitRequest>serve(
+                ApiKeys.OFFSET_COMMIT, (context, request) -> groups.commit(context, request.data()));
+        apis.<OffsetFetchRequest>serve(ApiKeys.OFFSET_FETCH, this::offsets);
+        apis.<OffsetDeleteRequest>serve(
+                ApiKeys.OFFSET_DELETE, (context, request) -> groups.deleteOffsets(context, request.data()));
+        apis.<ListGroupsRequest>serve(ApiKeys.LIST_GROUPS, (context, request) -> groups.list(request.data()));
+        apis.<DescribeGroupsRequest>serve(ApiKeys.DESCRIBE_GROUPS, this::describe);
+        apis.<ConsumerGroupDescribeRequest>serve(
+                ApiKeys.CONSUMER_GROUP_DESCRIBE, (context, request) -> describe(request));
+        apis.<StreamsGroupDescribeRequest>serve(
+                ApiKeys.STREAMS_GROUP_DESCRIBE, (context, request) -> describe(request));
+        apis.<DeleteGroupsRequest>serve(
+                ApiKeys.DELETE_GROUPS,
+                (context, request) -> groups.delete(context, request.data().groupsNames()));
+    }
+
+    /** All groups have one coordinator, on the leader of the metadata group. */
+    private FindCoordinatorResponseData coordinators(FindCoordinatorRequestData request, short version) {
+        boolean several = version >= FIRST_OF_SEVERAL_COORDINATORS;
+        List<String> keys = several ? request.coordinatorKeys() : List.of(request.key());
+        List<Coordinator> coordinators =
+                keys.stream().map(key -> coordinator(key, request.keyType())).toList();
+        var response = new FindCoordinatorResponseData();
+        if (several) {
+            return response.setCoordinators(coordinators);
+        }
+        Coordinator one = coordinators.get(0);
+        return response.setErrorCode(one.errorCode())
+                .setErrorMessage(one.errorMessage())
+                .setNodeId(one.nodeId())
+                .setHost(one.host())
+                .setPort(one.port());
+    }
+
+    private Coordinator coordinator(String key, byte type) {
+        Coordinator response =
+                new Coordinator().setKey(key).setNodeId(-1).setHost("").setPort(-1);
+        if (type != CoordinatorType.GROUP.id() && type != CoordinatorType.TRANSACTION.id()) {
+            return response.setErrorCode(Errors.INVALID_REQUEST.code())
+                    .setErrorMessage("this version of raftlog has no share groups");
+        }
+        Optional<Broker> coordinator = backend.broker(backend.metadata().leaderId());
+        if (coordinator.isEmpty()) {
+            return response.setErrorCode(Errors.COORDINATOR_NOT_AVAILABLE.code())
+                    .setErrorMessage("the metadata group has no leader that is known here");
+        }
+        return response.setNodeId(coordinator.get().nodeId())
+                .setHost(coordinator.get().address().host())
+                .setPort(coordinator.get().address().port());
+    }
+
+    private CompletableFuture<SyncGroupResponseData> sync(RequestContext context, SyncGroupRequest request) {
+        return request.areMandatoryProtocolTypeAndNamePresent()
+                ? groups.sync(context, request.data())
+                : CompletableFuture.completedFuture(
+                        new SyncGroupResponseData().setErrorCode(Errors.INCONSISTENT_GROUP_PROTOCOL.code()));
+    }
+
+    /**
+     * Each heartbeat names the missing topics until they exist, so a failed creation is tried again. Its reason is added
+     * to the status that the member logs.
+     */
+    private CompletableFuture<StreamsGroupHeartbeatResponseData> createInternalTopics(
+            Collection<CreatableTopic> missing, StreamsGroupHeartbeatResponseData response) {
+        if (missing.isEmpty()) {
+            return CompletableFuture.completedFuture(response);
+        }
+        var request = new CreateTopicsRequestData().setTimeoutMs(CREATE_TOPICS_TIMEOUT_MS);
+        missing.forEach(topic -> request.topics().add(topic.duplicate()));
+        return topics.create(request).thenApply(created -> {
+            String failures = created.topics().stream()
+                    .filter(topic -> !CREATED.contains(Errors.forCode(topic.errorCode())))
+                    .map(topic -> "; cannot create " + topic.name() + ": " + topic.errorMessage())
+                    .collect(Collectors.joining());
+            response.status().stream()
+                    .filter(status -> status.statusCode() == Status.MISSING_INTERNAL_TOPICS.code())
+                    .forEach(status -> status.setStatusDetail(status.statusDetail() + failures));
+            return response;
+        });
+    }
+
+    private CompletableFuture<DescribeGroupsResponseData> describe(
+            RequestContext context, DescribeGroupsRequest request) {
+        return groups.describe(context, request.data().groups()).thenApply(described -> {
+            described.forEach(group -> group.setAuthorizedOperations(
+                    operations(request.data().includeAuthorizedOperations(), group.errorCode())));
+            return new DescribeGroupsResponseData().setGroups(described);
+        });
+    }
+
+    private CompletableFuture<ConsumerGroupDescribeResponseData> describe(ConsumerGroupDescribeRequest request) {
+        return groups.describeConsumerGroups(request.data().groupIds()).thenApply(described -> {
+            described.forEach(group -> group.setAuthorizedOperations(
+                    operations(request.data().includeAuthorizedOperations(), group.errorCode())));
+            return new ConsumerGroupDescribeResponseData().setGroups(described);
+        });
+    }
+
+    private CompletableFuture<StreamsGroupDescribeResponseData> describe(StreamsGroupDescribeRequest request) {
+        return groups.describeStreamsGroups(request.data().groupIds()).thenApply(described -> {
+            described.forEach(group -> group.setAuthorizedOperations(
+                    operations(request.data().includeAuthorizedOperations(), group.errorCode())));
+            return new StreamsGroupDescribeResponseData().setGroups(described);
+        });
+    }
+
+    private static int operations(boolean asked, short errorCode) {
+        return AuthorizedOperations.GROUP.field(asked && errorCode == Errors.NONE.code());
+    }
+
+    private CompletableFuture<OffsetFetchResponseData> offsets(RequestContext context, OffsetFetchRequest request) {
+        List<CompletableFuture<OffsetFetchResponseGroup>> asked = request.groups().stream()
+                .map(group -> groups.offsets(context, group, request.requireStable()))
+                .toList();
+        return CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
+                .thenApply(done -> new OffsetFetchResponse.Builder(
+                                asked.stream().map(CompletableFuture::join).toList())
+                        .build(request.version())
+                        .data());
+    }
+}

@@ -1,0 +1,109 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
+import io.raftlog.protocol.Refusal;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Kafka's error for each of ours. What matters is what clients do next: whether they try again, look for another leader or
+ * coordinator, or tell the application.
+ */
+final class KafkaErrors {
+    private static final int MAX_MESSAGE_CHARS = 4_000;
+
+    private KafkaErrors() {}
+
+    /** For what Kafka's controller does: clients look for another one until it is done. */
+    static Errors ofController(ErrorCode code) {
+        return code == ErrorCode.NOT_READY ? Errors.NOT_CONTROLLER : of(code);
+    }
+
+    /** For a name that no topic has. */
+    static Errors ofMissingTopic(String name) {
+        return Names.isName(name) ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.INVALID_TOPIC_EXCEPTION;
+    }
+
+    /** What Kafka's tools print. */
+    static String message(Refusal refusal) {
+        return abbreviate(refusal.message() + (refusal.hint().isEmpty() ? "" : " (" + refusal.hint() + ")"));
+    }
+
+    /** A message may quote a caller's value, and must still fit into a string of the protocol. Its middle is left out. */
+    static String abbreviate(String message) {
+        int half = MAX_MESSAGE_CHARS / 2;
+        return message.length() <= MAX_MESSAGE_CHARS
+                ? message
+                : message.substring(0, half) + "..." + message.substring(message.length() - half);
+    }
+
+    static Errors of(ErrorCode code) {
+        return switch (code) {
+            case INVALID_REQUEST -> Errors.INVALID_REQUEST;
+            case INVALID_NAME -> Errors.INVALID_TOPIC_EXCEPTION;
+            case TOPIC_EXISTS -> Errors.TOPIC_ALREADY_EXISTS;
+            case UNKNOWN_TOPIC, UNKNOWN_PARTITION -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
+            case INVALID_CONFIG -> Errors.INVALID_CONFIG;
+            case INVALID_PARTITION_COUNT, KEY_ORDER_WOULD_BREAK -> Errors.INVALID_PARTITIONS;
+            case INVALID_REPLICATION_FACTOR -> Errors.INVALID_REPLICATION_FACTOR;
+            case INVALID_PLACEMENT, UNKNOWN_NODE -> Errors.INVALID_REPLICA_ASSIGNMENT;
+            case CHANGE_IN_PROGRESS -> Errors.REASSIGNMENT_IN_PROGRESS;
+            case OFFSET_OUT_OF_RANGE -> Errors.OFFSET_OUT_OF_RANGE;
+            case LIMIT_EXCEEDED, NODE_IN_USE -> Errors.POLICY_VIOLATION;
+            case NOT_LEADER, REPLICA_NOT_HERE, NOT_READY -> Errors.NOT_LEADER_OR_FOLLOWER;
+            // librdkafka takes it for "possibly persisted".
+            case LEADERSHIP_LOST -> Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
+            case BUSY -> Errors.NOT_ENOUGH_REPLICAS;
+            case METADATA_UNAVAILABLE, TIMED_OUT, CONNECTION_LOST -> Errors.REQUEST_TIMED_OUT;
+            case READ_UNAVAILABLE -> Errors.OFFSET_NOT_AVAILABLE;
+            case NOT_COORDINATOR -> Errors.NOT_COORDINATOR;
+            case COORDINATOR_LOADING -> Errors.COORDINATOR_LOAD_IN_PROGRESS;
+            case CORRUPT_BATCH -> Errors.CORRUPT_MESSAGE;
+            case INVALID_TIMESTAMP -> Errors.INVALID_TIMESTAMP;
+            case UNSUPPORTED_BATCH, INVALID_RECORD -> Errors.INVALID_RECORD;
+            case RECORD_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
+            // Clients take DUPLICATE_SEQUENCE_NUMBER for success, and Kafka never sends it.
+            case OUT_OF_ORDER_SEQUENCE, DUPLICATE_TOO_OLD -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
+            case UNKNOWN_PRODUCER -> Errors.UNKNOWN_PRODUCER_ID;
+            case STALE_PRODUCER_EPOCH -> Errors.INVALID_PRODUCER_EPOCH;
+
+            case INVALID_TRANSACTION_STATE -> Errors.INVALID_TXN_STATE;
+            case WRONG_TRANSACTIONAL_ID -> Errors.INVALID_PRODUCER_ID_MAPPING;
+            case TRANSACTION_ENDING -> Errors.CONCURRENT_TRANSACTIONS;
+            case STORAGE_FULL, STORAGE_FAILED -> Errors.KAFKA_STORAGE_ERROR;
+            case UNKNOWN_GROUP -> Errors.GROUP_ID_NOT_FOUND;
+            case UNKNOWN_MEMBER -> Errors.UNKNOWN_MEMBER_ID;
+            case STALE_MEMBER_EPOCH -> Errors.STALE_MEMBER_EPOCH;
+            case INSTANCE_ID_IN_USE -> Errors.UNRELEASED_INSTANCE_ID;
+            case GROUP_NOT_EMPTY -> Errors.NON_EMPTY_GROUP;
+            case LEVEL_TOO_LOW -> Errors.UNSUPPORTED_VERSION;
+            // These are said of a node, by our own clients, or of what Kafka clients do not ask for.
+            case PARTITION_NOT_OWNED,
+                    OFFSET_BEYOND_END,
+                    OFFSET_WOULD_GO_BACK,
+                    NOTHING_TO_UNDO,
+                    INTERNAL,
+                    CONFIG_BROKEN,
+                    WRONG_DATA_DIRECTORY,
+                    ADDRESS_IN_USE,
+                    DATA_DIRECTORY_IN_USE,
+                    REPLICA_QUARANTINED,
+                    TOO_MANY_OPEN_FILES,
+                    VERSION_TOO_OLD,
+                    WRONG_CLUSTER,
+                    STOPPED_REPEATEDLY,
+                    ENTRY_INAPPLICABLE,
+                    CLOCK_APART,
+                    METADATA_BEHIND,
+                    PORT_UNREACHABLE,
+                    COORDINATOR_FAILED,
+                    NOT_SENT,
+                    UNREACHABLE,
+                    CLOSED,
+                    BUFFER_FULL,
+                    DECODING_FAILED,
+                    NOT_FOUND,
+                    CHECK_FAILED -> Errors.UNKNOWN_SERVER_ERROR;
+        };
+    }
+}

@@ -1,0 +1,201 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.broker.api.Answer;
+import io.raftlog.broker.space.DiskUsage;
+import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.LocalPartition;
+import io.raftlog.partition.PartitionReplica;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
+import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData.AlterReplicaLogDir;
+import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData.AlterReplicaLogDirTopic;
+import org.apache.kafka.common.message.AlterReplicaLogDirsResponseData;
+import org.apache.kafka.common.message.AlterReplicaLogDirsResponseData.AlterReplicaLogDirPartitionResult;
+import org.apache.kafka.common.message.AlterReplicaLogDirsResponseData.AlterReplicaLogDirTopicResult;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
+import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
+import org.apache.kafka.common.message.DeleteRecordsResponseData;
+import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPartitionResult;
+import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsTopicResult;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsPartition;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsTopic;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AlterReplicaLogDirsRequest;
+import org.apache.kafka.common.requests.DeleteRecordsRequest;
+import org.apache.kafka.common.requests.DeleteRecordsResponse;
+import org.apache.kafka.common.requests.DescribeLogDirsRequest;
+
+/**
+ * The logs that this node holds: moves their starts up, and tells their sizes.
+ *
+ * <p>Thread-safe.
+ */
+final class LogRequests {
+    private final KafkaBackend backend;
+
+    LogRequests(KafkaBackend backend) {
+        this.backend = backend;
+    }
+
+    void serveIn(KafkaApis apis) {
+        apis.<DeleteRecordsRequest>serve(ApiKeys.DELETE_RECORDS, (context, request) -> trim(request.data()));
+        apis.<DescribeLogDirsRequest>serve(
+                ApiKeys.DESCRIBE_LOG_DIRS,
+                (context, request) -> CompletableFuture.completedFuture(
+                        new DescribeLogDirsResponseData().setResults(List.of(directory(request.data())))));
+        apis.<AlterReplicaLogDirsRequest>serve(
+                ApiKeys.ALTER_REPLICA_LOG_DIRS,
+                (context, request) -> CompletableFuture.completedFuture(placed(request.data())));
+    }
+
+    private CompletableFuture<DeleteRecordsResponseData> trim(DeleteRecordsRequestData request) {
+        var response = new DeleteRecordsResponseData();
+        List<CompletableFuture<?>> trimmed = new ArrayList<>();
+        RequestedPartitions.byTopic(
+                        request.topics(),
+                        DeleteRecordsTopic::name,
+                        DeleteRecordsTopic::partitions,
+                        DeleteRecordsPartition::partitionIndex)
+                .forEach((topic, partitions) -> {
+                    var results = new DeleteRecordsTopicResult().setName(topic);
+                    response.topics().add(results);
+                    for (DeleteRecordsPartition partition : partitions.values()) {
+                        var result = new DeleteRecordsPartitionResult()
+                                .setPartitionIndex(partition.partitionIndex())
+                                .setLowWatermark(DeleteRecordsResponse.INVALID_LOW_WATERMARK);
+                        results.partitions().add(result);
+                        trimmed.add(trim(topic, partition, result));
+                    }
+                });
+        return CompletableFuture.allOf(trimmed.toArray(CompletableFuture[]::new))
+                .thenApply(done -> response);
+    }
+
+    private CompletableFuture<?> trim(
+            String topic, DeleteRecordsPartition partition, DeleteRecordsPartitionResult result) {
+        Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, partition.partitionIndex());
+        Errors invalid = id.map(known -> check(known, partition.offset())).orElse(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        if (invalid != Errors.NONE) {
+            result.setErrorCode(invalid.code());
+            return CompletableFuture.completedFuture(null);
+        }
+        long before = partition.offset() == DeleteRecordsRequest.HIGH_WATERMARK
+                ? highWatermark(id.get())
+                : partition.offset();
+        return backend.handlers().trim().handle(id.get(), before).thenAccept(answer -> {
+            if (answer instanceof Answer.Given<Long> start) {
+                result.setLowWatermark(start.value());
+            } else if (answer instanceof Answer.Refused<Long> refused) {
+                result.setErrorCode(KafkaErrors.of(refused.refusal().code()).code());
+            }
+        });
+    }
+
+    /** Kafka's rules. Those of {@code raftlog topic trim} allow a compacted topic, since a restore needs that. */
+    private Errors check(PartitionId id, long offset) {
+        if (backend.leadingEpoch(id) == 0) {
+            return Errors.NOT_LEADER_OR_FOLLOWER;
+        }
+        if (backend.metadata()
+                .image()
+                .topic(id.topicId())
+                .filter(RegisteredTopic::isOnlyCompacted)
+                .isPresent()) {
+            return Errors.POLICY_VIOLATION;
+        }
+        return offset < DeleteRecordsRequest.HIGH_WATERMARK ? Errors.OFFSET_OUT_OF_RANGE : Errors.NONE;
+    }
+
+    /** 0 where there is no replica: the request is refused there anyway. */
+    private long highWatermark(PartitionId id) {
+        return backend.partitions()
+                .find(id)
+                .flatMap(LocalPartition::status)
+                .map(PartitionReplica.Status::highWatermark)
+                .orElse(0L);
+    }
+
+    private DescribeLogDirsResult directory(DescribeLogDirsRequestData request) {
+        Path directory = backend.config().dataDirectory();
+        var result = new DescribeLogDirsResult().setLogDir(directory.toString());
+        for (RegisteredTopic topic : backend.metadata().image().topics().values()) {
+            Set<Integer> asked = request.topics() == null
+                    ? null
+                    : request.topics().findAll(topic.name()).stream()
+                            .flatMap(entry -> entry.partitions().stream())
+                            .collect(Collectors.toSet());
+            List<DescribeLogDirsPartition> partitions = new ArrayList<>();
+            for (int partition = 0; partition < topic.partitions().size(); partition++) {
+                if (asked == null || asked.contains(partition)) {
+                    size(topic.partitionId(partition)).ifPresent(partitions::add);
+                }
+            }
+            if (!partitions.isEmpty()) {
+                result.topics()
+                        .add(new DescribeLogDirsTopic().setName(topic.name()).setPartitions(partitions));
+            }
+        }
+        try {
+            DiskUsage disk = DiskUsage.of(directory);
+            return result.setTotalBytes(disk.total()).setUsableBytes(disk.free());
+        } catch (IOException e) {
+            return result.setErrorCode(Errors.KAFKA_STORAGE_ERROR.code());
+        }
+    }
+
+    /** A node has one directory: what is asked into it is there already. */
+    private AlterReplicaLogDirsResponseData placed(AlterReplicaLogDirsRequestData request) {
+        var response = new AlterReplicaLogDirsResponseData();
+        for (AlterReplicaLogDir directory : request.dirs()) {
+            boolean known =
+                    directory.path().equals(backend.config().dataDirectory().toString());
+            for (AlterReplicaLogDirTopic topic : directory.topics()) {
+                response.results()
+                        .add(new AlterReplicaLogDirTopicResult()
+                                .setTopicName(topic.name())
+                                .setPartitions(topic.partitions().stream()
+                                        .distinct()
+                                        .map(partition -> new AlterReplicaLogDirPartitionResult()
+                                                .setPartitionIndex(partition)
+                                                .setErrorCode(placed(topic.name(), partition, known)
+                                                        .code()))
+                                        .toList()));
+            }
+        }
+        response.results().removeIf(topic -> topic.partitions().isEmpty());
+        return response;
+    }
+
+    private Errors placed(String topic, int partition, boolean known) {
+        Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, partition);
+        if (!known) {
+            return Errors.LOG_DIR_NOT_FOUND;
+        } else if (id.isEmpty()) {
+            return Errors.UNKNOWN_TOPIC_OR_PARTITION;
+        }
+        return backend.partitions().find(id.get()).isPresent() ? Errors.NONE : Errors.REPLICA_NOT_AVAILABLE;
+    }
+
+    private Optional<DescribeLogDirsPartition> size(PartitionId id) {
+        return backend.partitions()
+                .find(id)
+                .flatMap(LocalPartition::status)
+                .map(status -> new DescribeLogDirsPartition()
+                        .setPartitionIndex(id.partition())
+                        .setPartitionSize(status.sizeBytes()));
+    }
+}

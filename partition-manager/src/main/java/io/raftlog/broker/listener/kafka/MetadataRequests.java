@@ -1,0 +1,218 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.broker.listener.kafka.KafkaBackend.Broker;
+import io.raftlog.broker.listener.kafka.KafkaBackend.Layout;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.RegisteredTopic;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.EndpointType;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
+import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DescribeClusterRequest;
+import org.apache.kafka.common.requests.MetadataRequest;
+
+/**
+ * Tells clients which nodes there are, and who leads what.
+ *
+ * <p>An answer waits up to a second for the leader of a topic that was asked for. A Java client that learns nothing new asks
+ * again after twice the time, up to a second: told at once, it would notice a failover long after it is over.
+ *
+ * <p>Thread-safe.
+ */
+final class MetadataRequests {
+    private static final Duration PATIENCE = Duration.ofSeconds(1);
+    private static final short FIRST_VERSION_WITH_IDS = 12;
+
+    private final KafkaBackend backend;
+    private final LeaderSearch search;
+    private final AutoTopicCreation creation;
+
+    MetadataRequests(KafkaBackend backend) {
+        this.backend = backend;
+        this.search = new LeaderSearch(backend);
+        this.creation = new AutoTopicCreation(backend);
+    }
+
+    void serveIn(KafkaApis apis) {
+        apis.<MetadataRequest>serve(ApiKeys.METADATA, (context, request) -> metadata(request));
+        apis.<DescribeClusterRequest>serve(
+                ApiKeys.DESCRIBE_CLUSTER,
+                (context, request) -> CompletableFuture.completedFuture(cluster(request.data())));
+    }
+
+    private CompletableFuture<MetadataResponseData> metadata(MetadataRequest request) {
+        if (request.isAllTopics()) {
+            return CompletableFuture.completedFuture(answer(
+                    request,
+                    backend.metadata().image().topics().values().stream().map(this::topic)));
+        }
+        List<Uuid> ids = request.data().topics().stream()
+                .map(MetadataRequestTopic::topicId)
+                .filter(id -> !id.equals(Uuid.ZERO_UUID))
+                .distinct()
+                .toList();
+        List<String> names = request.data().topics().stream()
+                .map(MetadataRequestTopic::name)
+                .distinct()
+                .toList();
+        boolean hasNull = names.stream().anyMatch(Objects::isNull);
+        if (ids.isEmpty() ? hasNull : request.version() < FIRST_VERSION_WITH_IDS) {
+            return CompletableFuture.completedFuture((MetadataResponseData)
+                    request.getErrorResponse(Errors.INVALID_REQUEST.exception()).data());
+        }
+        // Kafka ignores the names in a request that has ids.
+        return ids.isEmpty() ? byName(request, names) : byId(request, ids);
+    }
+
+    private CompletableFuture<MetadataResponseData> byName(MetadataRequest request, List<String> names) {
+        return backend.imageWith(names)
+                .thenCompose(image -> {
+                    if (request.allowAutoTopicCreation() && backend.createsTopics()) {
+                        creation.createMissing(names);
+                    }
+                    return creation.finished(names);
+                })
+                .thenCompose(created -> withLeaders(image -> names.stream().map(image::topic)))
+                .thenApply(image -> answer(
+                        request,
+                        names.stream()
+                                .map(name -> image.topic(name).map(this::topic).orElseGet(() -> unknown(name)))));
+    }
+
+    private CompletableFuture<MetadataResponseData> byId(MetadataRequest request, List<Uuid> ids) {
+        boolean known = ids.stream().allMatch(id -> backend.topic(null, id).isPresent());
+        CompletableFuture<?> lookedUp = known
+                ? CompletableFuture.completedFuture(null)
+                : backend.metadata().freshImage();
+        return lookedUp.thenCompose(done ->
+                        withLeaders(image -> ids.stream().map(id -> image.topic(KafkaBackend.uuid(id)))))
+                .thenApply(image -> answer(
+                        request,
+                        ids.stream()
+                                .map(id -> image.topic(KafkaBackend.uuid(id))
+                                        .map(this::topic)
+                                        .orElseGet(() -> unknown(id)))));
+    }
+
+    /** The image to answer from, once the topics have leaders. */
+    private CompletableFuture<MetadataImage> withLeaders(
+            Function<MetadataImage, Stream<Optional<RegisteredTopic>>> topics) {
+        return search.led(
+                        topics.apply(backend.metadata().image())
+                                .flatMap(Optional::stream)
+                                .toList(),
+                        PATIENCE)
+                .thenApply(led -> backend.metadata().image());
+    }
+
+    private MetadataResponseData answer(MetadataRequest request, Stream<MetadataResponseTopic> topics) {
+        List<Broker> brokers = backend.brokers();
+        var response = new MetadataResponseData()
+                .setClusterId(backend.clusterId())
+                .setControllerId(controller(brokers))
+                .setClusterAuthorizedOperations(
+                        AuthorizedOperations.CLUSTER.field(request.data().includeClusterAuthorizedOperations()));
+        for (Broker broker : brokers) {
+            response.brokers()
+                    .add(new MetadataResponseBroker()
+                            .setNodeId(broker.nodeId())
+                            .setHost(broker.address().host())
+                            .setPort(broker.address().port()));
+        }
+        boolean withOperations = request.data().includeTopicAuthorizedOperations();
+        topics.forEach(topic -> response.topics()
+                .add(topic.setTopicAuthorizedOperations(
+                        AuthorizedOperations.TOPIC.field(withOperations && topic.name() != null))));
+        return response;
+    }
+
+    /** The metadata group's leader, or this node if clients cannot reach that: any node takes what Kafka's controller takes. */
+    private int controller(List<Broker> brokers) {
+        int leader = backend.metadata().leaderId();
+        if (leader == 0) {
+            return Layout.NO_NODE;
+        }
+        return brokers.stream().anyMatch(broker -> broker.nodeId() == leader) ? leader : backend.nodeId();
+    }
+
+    private static MetadataResponseTopic unknown(String name) {
+        return new MetadataResponseTopic()
+                .setErrorCode(KafkaErrors.ofMissingTopic(name).code())
+                .setName(name)
+                .setIsInternal(Topic.isInternal(name));
+    }
+
+    private static MetadataResponseTopic unknown(Uuid id) {
+        return new MetadataResponseTopic()
+                .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code())
+                .setName(null)
+                .setTopicId(id);
+    }
+
+    private MetadataResponseTopic topic(RegisteredTopic topic) {
+        List<MetadataResponsePartition> partitions = new ArrayList<>();
+        for (int partition = 0; partition < topic.partitions().size(); partition++) {
+            partitions.add(partition(topic, partition));
+        }
+        return new MetadataResponseTopic()
+                .setName(topic.name())
+                .setTopicId(KafkaBackend.uuid(topic.id()))
+                .setPartitions(partitions);
+    }
+
+    private MetadataResponsePartition partition(RegisteredTopic topic, int partition) {
+        Layout layout = backend.layout(topic, partition);
+        return new MetadataResponsePartition()
+                .setErrorCode(layout.error())
+                .setPartitionIndex(partition)
+                .setLeaderId(layout.leaderId())
+                .setLeaderEpoch(layout.leaderEpoch())
+                .setReplicaNodes(layout.replicas())
+                .setIsrNodes(layout.alive())
+                .setOfflineReplicas(layout.offline());
+    }
+
+    private DescribeClusterResponseData cluster(DescribeClusterRequestData request) {
+        EndpointType type = EndpointType.fromId(request.endpointType());
+        if (type != EndpointType.BROKER) {
+            Errors error = type == EndpointType.CONTROLLER
+                    ? Errors.MISMATCHED_ENDPOINT_TYPE
+                    : Errors.UNSUPPORTED_ENDPOINT_TYPE;
+            return new DescribeClusterResponseData()
+                    .setErrorCode(error.code())
+                    .setErrorMessage("there are no separate controllers: every node is a broker");
+        }
+        List<Broker> brokers = backend.brokers();
+        var response = new DescribeClusterResponseData()
+                .setClusterId(backend.clusterId())
+                .setControllerId(controller(brokers))
+                .setClusterAuthorizedOperations(
+                        AuthorizedOperations.CLUSTER.field(request.includeClusterAuthorizedOperations()))
+                .setEndpointType(type.id());
+        for (Broker broker : brokers) {
+            response.brokers()
+                    .add(new DescribeClusterBroker()
+                            .setBrokerId(broker.nodeId())
+                            .setHost(broker.address().host())
+                            .setPort(broker.address().port()));
+        }
+        return response;
+    }
+}

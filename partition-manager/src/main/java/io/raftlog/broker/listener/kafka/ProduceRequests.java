@@ -1,0 +1,351 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.broker.api.Answer;
+import io.raftlog.broker.api.AppendOrder;
+import io.raftlog.broker.listener.kafka.KafkaApis.Asked;
+import io.raftlog.broker.listener.kafka.KafkaBackend.Leader;
+import io.raftlog.broker.transaction.TransactionGate;
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.AppendResult;
+import io.raftlog.partition.LocalPartition;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.record.CorruptBatchException;
+import io.raftlog.record.RecordBatch;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.CorruptRecordException;
+import org.apache.kafka.common.errors.UnsupportedCompressionTypeException;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
+import org.apache.kafka.common.message.ProduceResponseData.LeaderIdAndEpoch;
+import org.apache.kafka.common.message.ProduceResponseData.NodeEndpoint;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.ProduceRequest;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes record batches. Whatever {@code acks} says, they are on disk on a majority before they are acknowledged; a client
+ * that asks for no answer gets none.
+ *
+ * <p>Thread-safe. Batches of one connection enter their partition in the order of its requests.
+ */
+final class ProduceRequests {
+    /** From this version on a refusal names the leader, and where it is (KIP-951). */
+    private static final short NAMES_LEADER = 10;
+
+    private static final short HAS_MESSAGE = 8;
+    private static final short KNOWS_ABORTABLE = 11;
+    /** From this version on a partition's leader adds it to the producer's transaction (KIP-890). */
+    private static final short LEADER_ENLISTS = 12;
+
+    private static final short HAS_TOPIC_ID = 13;
+    private static final Set<Short> VALID_ACKS = Set.of((short) -1, (short) 0, (short) 1);
+
+    /** Refusals before a transaction's batch has reached the log. Kafka tells no log start offset with them. */
+    private static final Set<ErrorCode> OF_TRANSACTIONS = Set.of(
+            ErrorCode.WRONG_TRANSACTIONAL_ID,
+            ErrorCode.STALE_PRODUCER_EPOCH,
+            ErrorCode.INVALID_TRANSACTION_STATE,
+            ErrorCode.TRANSACTION_ENDING);
+
+    private final KafkaBackend backend;
+
+    ProduceRequests(KafkaBackend backend) {
+        this.backend = backend;
+    }
+
+    void serveIn(KafkaApis apis) {
+        apis.serveTogether(ApiKeys.PRODUCE, this::produce);
+    }
+
+    private record Append(ByteBuffer batch, CompletableFuture<Answer<AppendResult.Appended>> answer) {}
+
+    /** All batches of a partition are handed over at once, so that they become one entry of the Raft log if they fit. */
+    private List<CompletableFuture<Reply>> produce(List<Asked> asked) {
+        AppendOrder order = asked.get(0).order();
+        List<ProduceRequest> requests =
+                asked.stream().map(one -> (ProduceRequest) one.request()).toList();
+        Map<PartitionId, List<Append>> appends = new LinkedHashMap<>();
+        List<CompletableFuture<Reply>> replies = requests.stream()
+                .map(request -> produce(request, appends, order))
+                .toList();
+        appends.forEach((id, batches) -> append(id, batches, order));
+        requests.forEach(this::enlist);
+        return replies;
+    }
+
+    /** Has the request's partitions added to its transaction, or verified. Called when its batches wait for that. */
+    private void enlist(ProduceRequest request) {
+        String transactionalId = request.transactionalId();
+        if (transactionalId == null) {
+            return;
+        }
+        Set<PartitionId> partitions = new HashSet<>();
+        RecordBatch batch = null;
+        for (TopicProduceData topic : request.data().topicData()) {
+            for (PartitionProduceData partition : topic.partitionData()) {
+                backend.partition(topic.name(), topic.topicId(), partition.index())
+                        .ifPresent(partitions::add);
+                // All are of one producer.
+                batch = batch == null ? readable(batch(partition)) : batch;
+            }
+        }
+        TransactionGate gate = backend.transactions().gate();
+        if (batch != null && request.version() >= LEADER_ENLISTS) {
+            gate.enlist(transactionalId, batch.producerId(), batch.producerEpoch(), partitions);
+        } else if (batch != null) {
+            gate.verify(
+                    transactionalId,
+                    batch.producerId(),
+                    batch.producerEpoch(),
+                    partitions,
+                    backend.metadata()::caughtUp);
+        }
+    }
+
+    /** A producer id never moves to another transactional id, so this node's copy may be behind. */
+    private boolean isOfAnotherId(ByteBuffer batch, @Nullable String transactionalId) {
+        return transactionalId != null
+                && isTransactional(batch)
+                && backend.transactions()
+                        .images()
+                        .transactions()
+                        .ofProducer(RecordBatch.of(batch).producerId())
+                        .filter(known -> !known.id().equals(transactionalId))
+                        .isPresent();
+    }
+
+    private static boolean isTransactional(ByteBuffer bytes) {
+        RecordBatch batch = readable(bytes);
+        return batch != null && batch.isTransactional();
+    }
+
+    private static @Nullable RecordBatch readable(ByteBuffer batch) {
+        try {
+            return RecordBatch.of(batch);
+        } catch (CorruptBatchException e) {
+            return null;
+        }
+    }
+
+    /** Exactly one batch, or it is refused; empty where the client sent none. */
+    private static ByteBuffer batch(PartitionProduceData partition) {
+        return partition.records() instanceof MemoryRecords records
+                ? records.buffer().slice()
+                : ByteBuffer.allocate(0);
+    }
+
+    private void append(PartitionId id, List<Append> appends, AppendOrder order) {
+        try {
+            List<CompletableFuture<Answer<AppendResult.Appended>>> answers = backend.handlers()
+                    .produce()
+                    .handle(id, appends.stream().map(Append::batch).toList(), order);
+            for (int i = 0; i < appends.size(); i++) {
+                CompletableFuture<Answer<AppendResult.Appended>> told =
+                        appends.get(i).answer();
+                answers.get(i).whenComplete((answer, failure) -> {
+                    if (failure == null) {
+                        told.complete(answer);
+                    } else {
+                        told.completeExceptionally(failure);
+                    }
+                });
+            }
+        } catch (RuntimeException e) {
+            appends.forEach(append -> append.answer().completeExceptionally(e));
+        }
+    }
+
+    private CompletableFuture<Reply> produce(
+            ProduceRequest request, Map<PartitionId, List<Append>> appends, AppendOrder order) {
+        Map<List<?>, TopicProduceResponse> byTopic = new LinkedHashMap<>();
+        List<CompletableFuture<?>> answered = new ArrayList<>();
+        boolean lacksTransactionalId = request.transactionalId() == null
+                && request.data().topicData().stream()
+                        .flatMap(topic -> topic.partitionData().stream())
+                        .anyMatch(partition -> isTransactional(batch(partition)));
+        for (TopicProduceData topic : request.data().topicData()) {
+            for (PartitionProduceData partition : topic.partitionData()) {
+                var response = new PartitionProduceResponse()
+                        .setIndex(partition.index())
+                        .setBaseOffset(-1);
+                byTopic.computeIfAbsent(
+                                List.of(topic.name(), topic.topicId()),
+                                none -> new TopicProduceResponse()
+                                        .setName(topic.name())
+                                        .setTopicId(topic.topicId()))
+                        .partitionResponses()
+                        .add(response);
+                if (lacksTransactionalId) {
+                    response.setErrorCode(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code());
+                } else if (isOfAnotherId(batch(partition), request.transactionalId())) {
+                    response.setErrorCode(Errors.INVALID_PRODUCER_ID_MAPPING.code());
+                } else {
+                    answered.add(append(topic, partition, request, response, appends));
+                }
+            }
+        }
+        List<TopicProduceResponse> topics = List.copyOf(byTopic.values());
+        return CompletableFuture.allOf(answered.toArray(CompletableFuture[]::new))
+                .thenApply(done -> request.acks() == 0
+                        ? withoutAnswer(topics)
+                        : new Reply(response(topics), false, () -> refusalsSent(topics, order)));
+    }
+
+    private void refusalsSent(List<TopicProduceResponse> topics, AppendOrder order) {
+        for (TopicProduceResponse topic : topics) {
+            for (PartitionProduceResponse partition : topic.partitionResponses()) {
+                if (partition.errorCode() != Errors.NONE.code()) {
+                    backend.partition(topic.name(), topic.topicId(), partition.index())
+                            .ifPresent(order::refusalSent);
+                }
+            }
+        }
+    }
+
+    /** Kafka closes the connection where an answer would have told of a failure: the client then looks around again. */
+    private static Reply withoutAnswer(List<TopicProduceResponse> topics) {
+        boolean failed = topics.stream()
+                .flatMap(topic -> topic.partitionResponses().stream())
+                .anyMatch(partition -> partition.errorCode() != Errors.NONE.code());
+        return failed ? Reply.CLOSE : Reply.NONE;
+    }
+
+    private ProduceResponseData response(List<TopicProduceResponse> topics) {
+        var response = new ProduceResponseData();
+        response.responses().addAll(topics);
+        topics.stream()
+                .flatMap(topic -> topic.partitionResponses().stream())
+                .map(partition -> partition.currentLeader().leaderId())
+                .distinct()
+                .flatMap(leader -> backend.broker(leader).stream())
+                .forEach(leader -> response.nodeEndpoints()
+                        .add(new NodeEndpoint()
+                                .setNodeId(leader.nodeId())
+                                .setHost(leader.address().host())
+                                .setPort(leader.address().port())));
+        return response;
+    }
+
+    private CompletableFuture<?> append(
+            TopicProduceData topic,
+            PartitionProduceData partition,
+            ProduceRequest request,
+            PartitionProduceResponse response,
+            Map<PartitionId, List<Append>> appends) {
+        short version = request.version();
+        Optional<PartitionId> id = backend.partition(topic.name(), topic.topicId(), partition.index());
+        if (id.isEmpty() || !VALID_ACKS.contains(request.acks())) {
+            Errors error = id.isEmpty()
+                    ? backend.unknown(topic.topicId(), version >= HAS_TOPIC_ID)
+                    : Errors.INVALID_REQUIRED_ACKS;
+            response.setErrorCode(error.code());
+            return CompletableFuture.completedFuture(null);
+        }
+        Optional<ApiException> malformed = malformed(partition, version);
+        if (malformed.isPresent()) {
+            response.setErrorCode(Errors.forException(malformed.get()).code())
+                    .setErrorMessage(version >= HAS_MESSAGE ? malformed.get().getMessage() : null);
+            return CompletableFuture.completedFuture(null);
+        }
+        Append append = new Append(batch(partition), new CompletableFuture<>());
+        appends.computeIfAbsent(id.get(), none -> new ArrayList<>()).add(append);
+        return append.answer().thenAccept(answer -> {
+            if (answer instanceof Answer.Given<AppendResult.Appended> appended) {
+                response.setBaseOffset(appended.value().baseOffset())
+                        .setLogAppendTimeMs(appended.value().logAppendTime())
+                        .setLogStartOffset(appended.value().logStartOffset());
+            } else if (answer instanceof Answer.Refused<AppendResult.Appended> refused) {
+                refuse(
+                        id.get(),
+                        append.batch(),
+                        resumable(id.get(), append.batch(), refused.refusal(), version),
+                        version,
+                        response);
+            }
+        });
+    }
+
+    /**
+     * Kafka takes any sequence from a producer that it does not know, and some clients cannot recover from a refusal. So the
+     * client is told to retry, and its retry is taken (decision 062).
+     */
+    private Refusal resumable(PartitionId id, ByteBuffer bytes, Refusal refusal, short version) {
+        if (refusal.code() != ErrorCode.UNKNOWN_PRODUCER) {
+            return refusal;
+        }
+        RecordBatch batch = RecordBatch.of(bytes);
+        if (batch.isTransactional() && version >= LEADER_ENLISTS) {
+            // Each transaction has an epoch of its own, which begins at sequence 0.
+            return Refusal.of(ErrorCode.OUT_OF_ORDER_SEQUENCE, refusal.message());
+        }
+        backend.partitions().find(id).ifPresent(partition -> partition.allowResumption(batch.producerId()));
+        return Refusal.of(ErrorCode.BUSY, refusal.message() + "; its oldest batch is taken when it is sent again");
+    }
+
+    /** What this version of the request may not carry. No client sends it again, so it has no place in the order. */
+    private static Optional<ApiException> malformed(PartitionProduceData partition, short version) {
+        try {
+            ProduceRequest.validateRecords(version, partition.records());
+            return Optional.empty();
+        } catch (InvalidRecordException | UnsupportedCompressionTypeException e) {
+            return Optional.of(e);
+        } catch (CorruptRecordException | IllegalArgumentException | IndexOutOfBoundsException e) {
+            return Optional.empty(); // The handler refuses these bytes, with a better message.
+        }
+    }
+
+    private static Errors error(ErrorCode code, ByteBuffer batch, short version) {
+        if (code == ErrorCode.INVALID_TRANSACTION_STATE && version >= KNOWS_ABORTABLE && isTransactional(batch)) {
+            return Errors.TRANSACTION_ABORTABLE;
+        }
+        // Earlier clients do not retry a batch after CONCURRENT_TRANSACTIONS.
+        return code == ErrorCode.TRANSACTION_ENDING && version < LEADER_ENLISTS
+                ? Errors.NOT_ENOUGH_REPLICAS
+                : KafkaErrors.of(code);
+    }
+
+    private void refuse(
+            PartitionId id, ByteBuffer batch, Refusal refusal, short version, PartitionProduceResponse response) {
+        Errors error = error(refusal.code(), batch, version);
+        response.setErrorCode(error.code());
+        if (version >= HAS_MESSAGE) {
+            response.setErrorMessage(refusal.message())
+                    .setRecordErrors(refusal.recordErrors().stream()
+                            .map(record -> new BatchIndexAndErrorMessage()
+                                    .setBatchIndex(record.index())
+                                    .setBatchIndexErrorMessage(record.message()))
+                            .toList());
+        }
+        // Kafka leaves it out if it refuses a batch unread.
+        backend.partitions()
+                .find(id)
+                .filter(partition -> error != Errors.MESSAGE_TOO_LARGE && error != Errors.CORRUPT_MESSAGE)
+                .filter(partition -> !(OF_TRANSACTIONS.contains(refusal.code()) && isTransactional(batch)))
+                .flatMap(LocalPartition::status)
+                .ifPresent(status -> response.setLogStartOffset(status.logStartOffset()));
+        if (version >= NAMES_LEADER && error == Errors.NOT_LEADER_OR_FOLLOWER) {
+            backend.leader(id).ifPresent(leader -> response.setCurrentLeader(named(leader)));
+        }
+    }
+
+    private static LeaderIdAndEpoch named(Leader leader) {
+        return new LeaderIdAndEpoch().setLeaderId(leader.nodeId()).setLeaderEpoch(leader.epoch());
+    }
+}

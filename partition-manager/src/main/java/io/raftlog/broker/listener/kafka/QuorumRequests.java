@@ -1,0 +1,103 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.broker.api.MetadataQuorum;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.RegisteredNode;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.DescribeQuorumRequestData;
+import org.apache.kafka.common.message.DescribeQuorumResponseData;
+import org.apache.kafka.common.message.DescribeQuorumResponseData.Listener;
+import org.apache.kafka.common.message.DescribeQuorumResponseData.Node;
+import org.apache.kafka.common.message.DescribeQuorumResponseData.PartitionData;
+import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
+import org.apache.kafka.common.message.DescribeQuorumResponseData.TopicData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DescribeQuorumRequest;
+
+/**
+ * Shows the metadata group as Kafka shows its quorum of controllers (KIP-595, KIP-836). Consoles take a cluster without this
+ * request for one with ZooKeeper.
+ *
+ * <p>Thread-safe.
+ */
+final class QuorumRequests {
+    private static final long UNKNOWN = -1;
+    private static final short FIRST_VERSION_WITH_NODES = 2;
+
+    private final KafkaBackend backend;
+    private final InstantSource clock;
+
+    QuorumRequests(KafkaBackend backend, InstantSource clock) {
+        this.backend = backend;
+        this.clock = clock;
+    }
+
+    void serveIn(KafkaApis apis) {
+        apis.<DescribeQuorumRequest>serve(
+                ApiKeys.DESCRIBE_QUORUM, (context, request) -> describe(request.data(), request.version()));
+        apis.refuse(
+                Errors.UNSUPPORTED_VERSION,
+                "nodes become voters by themselves when they join (remove one with: raftlog node remove)",
+                ApiKeys.ADD_RAFT_VOTER,
+                ApiKeys.REMOVE_RAFT_VOTER);
+    }
+
+    private CompletableFuture<DescribeQuorumResponseData> describe(DescribeQuorumRequestData request, short version) {
+        if (!namesTheMetadataLog(request)) {
+            return CompletableFuture.completedFuture(
+                    DescribeQuorumRequest.getPartitionLevelErrorResponse(request, Errors.UNKNOWN_TOPIC_OR_PARTITION));
+        }
+        return backend.handlers()
+                .quorum()
+                .handle()
+                .thenApply(quorum -> quorum.map(known -> answer(known, version))
+                        .orElseGet(() -> DescribeQuorumRequest.getPartitionLevelErrorResponse(
+                                request, Errors.NOT_LEADER_OR_FOLLOWER)));
+    }
+
+    private static boolean namesTheMetadataLog(DescribeQuorumRequestData request) {
+        return request.topics()
+                .equals(DescribeQuorumRequest.singletonRequest(Topic.CLUSTER_METADATA_TOPIC_PARTITION)
+                        .topics());
+    }
+
+    private DescribeQuorumResponseData answer(MetadataQuorum quorum, short version) {
+        MetadataImage image = backend.metadata().image();
+        var response = new DescribeQuorumResponseData();
+        var partition = new PartitionData()
+                .setLeaderId(quorum.leaderId())
+                .setLeaderEpoch(Math.toIntExact(quorum.term()))
+                .setHighWatermark(quorum.highWatermark());
+        for (MetadataQuorum.Replica replica : quorum.replicas()) {
+            long heardAtMs = clock.millis() - replica.silentMs();
+            var state = new ReplicaState()
+                    .setReplicaId(replica.nodeId())
+                    .setLogEndOffset(Math.max(0, quorum.highWatermark() - replica.lag()))
+                    .setLastFetchTimestamp(heardAtMs)
+                    .setLastCaughtUpTimestamp(replica.lag() == 0 ? heardAtMs : UNKNOWN);
+            (replica.voter() ? partition.currentVoters() : partition.observers()).add(state);
+            image.node(replica.nodeId())
+                    .filter(node -> version >= FIRST_VERSION_WITH_NODES)
+                    .ifPresent(node -> {
+                        state.setReplicaDirectoryId(KafkaBackend.uuid(node.directoryId()));
+                        response.nodes().add(node(node));
+                    });
+        }
+        return response.setTopics(List.of(
+                new TopicData().setTopicName(Topic.CLUSTER_METADATA_TOPIC_NAME).setPartitions(List.of(partition))));
+    }
+
+    private static Node node(RegisteredNode registered) {
+        var node = new Node().setNodeId(registered.nodeId());
+        node.listeners()
+                .add(new Listener()
+                        .setName("RAFT")
+                        .setHost(registered.raftAddress().host())
+                        .setPort(registered.raftAddress().port()));
+        return node;
+    }
+}

@@ -1,0 +1,177 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.broker.api.Answer;
+import io.raftlog.broker.api.MembershipHandler;
+import io.raftlog.broker.api.NodeStateRequest;
+import io.raftlog.broker.api.ReplicaMoveStatus;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignablePartition;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignableTopic;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData.ReassignablePartitionResponse;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData.ReassignableTopicResponse;
+import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData.ListPartitionReassignmentsTopics;
+import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData.OngoingPartitionReassignment;
+import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData.OngoingTopicReassignment;
+import org.apache.kafka.common.message.UnregisterBrokerResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AlterPartitionReassignmentsRequest;
+import org.apache.kafka.common.requests.ListPartitionReassignmentsRequest;
+import org.apache.kafka.common.requests.UnregisterBrokerRequest;
+
+/**
+ * Moves replicas to other nodes, and tells which are on their way. Removes nodes that have none left.
+ *
+ * <p>Thread-safe.
+ */
+final class ReassignmentRequests {
+    private final KafkaBackend backend;
+
+    ReassignmentRequests(KafkaBackend backend) {
+        this.backend = backend;
+    }
+
+    void serveIn(KafkaApis apis) {
+        apis.<ListPartitionReassignmentsRequest>serve(
+                ApiKeys.LIST_PARTITION_REASSIGNMENTS,
+                (context, request) -> CompletableFuture.completedFuture(
+                        list(request.data(), backend.metadata().image())));
+        apis.<AlterPartitionReassignmentsRequest>serve(
+                ApiKeys.ALTER_PARTITION_REASSIGNMENTS, (context, request) -> move(request.data()));
+        apis.<UnregisterBrokerRequest>serve(
+                ApiKeys.UNREGISTER_BROKER,
+                (context, request) -> remove(request.data().brokerId()));
+    }
+
+    /** Refused while it holds replicas: they have to be moved before, as with Kafka, or their partitions lack one. */
+    private CompletableFuture<UnregisterBrokerResponseData> remove(int node) {
+        return backend.handlers()
+                .membership()
+                .change(node, NodeStateRequest.REMOVE, false)
+                .thenApply(answer -> {
+                    var response = new UnregisterBrokerResponseData();
+                    if (answer instanceof Answer.Refused<List<ReplicaMoveStatus>> refused) {
+                        Refusal why = refused.refusal();
+                        response.setErrorCode((why.code() == ErrorCode.UNKNOWN_NODE
+                                                ? Errors.BROKER_ID_NOT_REGISTERED
+                                                : KafkaErrors.ofController(why.code()))
+                                        .code())
+                                .setErrorMessage(KafkaErrors.message(why));
+                    }
+                    return response;
+                });
+    }
+
+    private static ListPartitionReassignmentsResponseData list(
+            ListPartitionReassignmentsRequestData request, MetadataImage image) {
+        var response = new ListPartitionReassignmentsResponseData();
+        for (RegisteredTopic topic : image.topics().values()) {
+            List<OngoingPartitionReassignment> underWay = new ArrayList<>();
+            for (int partition = 0; partition < topic.partitions().size(); partition++) {
+                if (isAsked(request.topics(), topic.name(), partition)) {
+                    underWay(topic, partition, image).ifPresent(underWay::add);
+                }
+            }
+            if (!underWay.isEmpty()) {
+                response.topics()
+                        .add(new OngoingTopicReassignment()
+                                .setName(topic.name())
+                                .setPartitions(underWay));
+            }
+        }
+        return response;
+    }
+
+    /** @param topics null for all */
+    private static boolean isAsked(
+            @org.jspecify.annotations.Nullable List<ListPartitionReassignmentsTopics> topics,
+            String name,
+            int partition) {
+        return topics == null
+                || topics.stream()
+                        .anyMatch(topic -> topic.name().equals(name)
+                                && topic.partitionIndexes().contains(partition));
+    }
+
+    /** A replica that is rebuilt where it is has not moved, and one that was called off goes back: Kafka shows neither. */
+    private static Optional<OngoingPartitionReassignment> underWay(
+            RegisteredTopic topic, int partition, MetadataImage image) {
+        List<Integer> now = topic.partitions().get(partition).replicas();
+        return image.membership()
+                .reassignment(topic.partitionId(partition))
+                .filter(step -> !now.containsAll(step.target()))
+                .map(step -> {
+                    List<Integer> adding = without(step.target(), now);
+                    List<Integer> all = new ArrayList<>(now);
+                    all.addAll(adding);
+                    return new OngoingPartitionReassignment()
+                            .setPartitionIndex(partition)
+                            .setReplicas(all)
+                            .setAddingReplicas(adding)
+                            .setRemovingReplicas(without(now, step.target()));
+                });
+    }
+
+    private static List<Integer> without(List<Integer> nodes, List<Integer> others) {
+        return nodes.stream().filter(node -> !others.contains(node)).toList();
+    }
+
+    private CompletableFuture<AlterPartitionReassignmentsResponseData> move(
+            AlterPartitionReassignmentsRequestData request) {
+        var response = new AlterPartitionReassignmentsResponseData()
+                .setAllowReplicationFactorChange(request.allowReplicationFactorChange()
+                        || request.topics().isEmpty());
+        List<CompletableFuture<?>> begun = new ArrayList<>();
+        for (ReassignableTopic topic : request.topics()) {
+            var partitions = new ReassignableTopicResponse().setName(topic.name());
+            response.responses().add(partitions);
+            for (ReassignablePartition partition : topic.partitions()) {
+                var result = new ReassignablePartitionResponse().setPartitionIndex(partition.partitionIndex());
+                partitions.partitions().add(result);
+                begun.add(move(topic.name(), partition, result));
+            }
+        }
+        return CompletableFuture.allOf(begun.toArray(CompletableFuture[]::new)).thenApply(done -> response);
+    }
+
+    private CompletableFuture<?> move(
+            String topic, ReassignablePartition partition, ReassignablePartitionResponse result) {
+        MembershipHandler membership = backend.handlers().membership();
+        int index = partition.partitionIndex();
+        List<Integer> target = partition.replicas();
+        if (target == null && !isMoving(topic, index)) {
+            boolean exists = backend.partition(topic, Uuid.ZERO_UUID, index).isPresent();
+            result.setErrorCode(
+                    (exists ? Errors.NO_REASSIGNMENT_IN_PROGRESS : Errors.UNKNOWN_TOPIC_OR_PARTITION).code());
+            return CompletableFuture.completedFuture(null);
+        }
+        return (target == null
+                        ? membership.cancel(topic, index)
+                        : membership.move(List.of(new MembershipHandler.Target(topic, index, target)), false))
+                .thenAccept(answer -> {
+                    if (answer instanceof Answer.Refused<List<ReplicaMoveStatus>> refused) {
+                        Refusal why = refused.refusal();
+                        result.setErrorCode(KafkaErrors.ofController(why.code()).code())
+                                .setErrorMessage(KafkaErrors.message(why));
+                    }
+                });
+    }
+
+    private boolean isMoving(String topic, int partition) {
+        return backend.partition(topic, Uuid.ZERO_UUID, partition)
+                .flatMap(backend.metadata().image().membership()::reassignment)
+                .isPresent();
+    }
+}

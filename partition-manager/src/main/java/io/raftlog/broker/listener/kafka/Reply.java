@@ -1,0 +1,24 @@
+package io.raftlog.broker.listener.kafka;
+
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a request gets: a message, nothing, or the end of its connection.
+ *
+ * <p>Immutable.
+ *
+ * @param message null if the client waits for none: a produce request with {@code acks=0}
+ * @param closes whether the connection ends
+ * @param done run once the message was sent, or will never be
+ */
+record Reply(@Nullable ApiMessage message, boolean closes, Runnable done) {
+    static final Reply NONE = new Reply(null, false, () -> {});
+
+    /** In place of an error that the client did not want to be told. */
+    static final Reply CLOSE = new Reply(null, true, () -> {});
+
+    static Reply of(ApiMessage message) {
+        return new Reply(message, false, () -> {});
+    }
+}

@@ -1,0 +1,27 @@
+package io.raftlog.broker.listener.kafka;
+
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Function;
+
+/** The partitions of a request as Kafka reads them: a partition that is named twice counts once, as it was named last. */
+final class RequestedPartitions {
+    private RequestedPartitions() {}
+
+    /** By topic name and partition index, in the order of the request. Topics without partitions are left out. */
+    static <T, P> Map<String, Map<Integer, P>> byTopic(
+            Collection<T> topics,
+            Function<T, String> name,
+            Function<T, Collection<P>> partitions,
+            Function<P, Integer> index) {
+        Map<String, Map<Integer, P>> byTopic = new LinkedHashMap<>();
+        for (T topic : topics) {
+            for (P partition : partitions.apply(topic)) {
+                byTopic.computeIfAbsent(name.apply(topic), none -> new LinkedHashMap<>())
+                        .put(index.apply(partition), partition);
+            }
+        }
+        return byTopic;
+    }
+}

@@ -1,0 +1,157 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.util.ReferenceCountUtil;
+import io.raftlog.log.StoredBatches;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.kafka.common.message.ResponseHeaderData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.MessageSizeAccumulator;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.apache.kafka.common.protocol.Writable;
+import org.apache.kafka.common.record.internal.BaseRecords;
+
+/**
+ * Writes a response for the wire. Records go from their file to the socket without being copied, except for a few: a copy
+ * costs less than a write of its own.
+ *
+ * <p>Confined to the thread that writes one response.
+ */
+final class ResponseWriter implements Writable {
+    /** Of records in one response. */
+    private static final int MOST_COPIED_BYTES = 32 * 1024;
+
+    private static final int PART_BYTES = 256;
+
+    private final ByteBufAllocator allocator;
+    /** Complete, in order: buffers and {@link FileBytes}. */
+    private final List<Object> parts = new ArrayList<>();
+
+    private ByteBuf part;
+    private int copiedBytes;
+
+    private ResponseWriter(ByteBufAllocator allocator) {
+        this.allocator = allocator;
+        this.part = allocator.directBuffer(PART_BYTES);
+    }
+
+    /**
+     * The length, the header and the body.
+     *
+     * @return what is to be written to the socket, one after the other; never empty
+     * @throws RuntimeException if {@code body} has a field that {@code version} lacks: a defect of the handler that filled it
+     */
+    static List<Object> write(
+            ByteBufAllocator allocator, ApiKeys api, short version, int correlationId, ApiMessage body) {
+        var cache = new ObjectSerializationCache();
+        var size = new MessageSizeAccumulator();
+        var header = new ResponseHeaderData().setCorrelationId(correlationId);
+        short headerVersion = api.responseHeaderVersion(version);
+        header.addSize(size, cache, headerVersion);
+        body.addSize(size, cache, version);
+        ResponseWriter writer = new ResponseWriter(allocator);
+        try {
+            writer.writeInt(size.totalSize());
+            header.write(writer, cache, headerVersion);
+            body.write(writer, cache, version);
+            writer.parts.add(writer.part);
+            return writer.parts;
+        } catch (RuntimeException | Error e) {
+            writer.part.release();
+            writer.parts.forEach(ReferenceCountUtil::release);
+            throw e;
+        }
+    }
+
+    @Override
+    public void writeRecords(BaseRecords records) {
+        if (!(records instanceof FetchedRecords fetched)) {
+            Writable.super.writeRecords(records);
+            return;
+        }
+        int size = fetched.sizeInBytes();
+        if (copiedBytes + size > MOST_COPIED_BYTES) {
+            parts.add(part);
+            parts.add(new FileBytes(fetched.batches()));
+            part = allocator.directBuffer(PART_BYTES);
+        } else if (size > 0) {
+            copy(fetched.batches(), size);
+        }
+    }
+
+    private void copy(StoredBatches batches, int size) {
+        part.ensureWritable(size);
+        try {
+            batches.read(part.nioBuffer(part.writerIndex(), size));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        part.writerIndex(part.writerIndex() + size);
+        copiedBytes += size;
+    }
+
+    @Override
+    public void writeByteBuffer(ByteBuffer bytes) {
+        part.writeBytes(bytes.duplicate());
+    }
+
+    @Override
+    public void writeByteArray(byte[] bytes) {
+        part.writeBytes(bytes);
+    }
+
+    @Override
+    public void writeByte(byte value) {
+        part.writeByte(value);
+    }
+
+    @Override
+    public void writeShort(short value) {
+        part.writeShort(value);
+    }
+
+    @Override
+    public void writeInt(int value) {
+        part.writeInt(value);
+    }
+
+    @Override
+    public void writeLong(long value) {
+        part.writeLong(value);
+    }
+
+    @Override
+    public void writeDouble(double value) {
+        part.writeDouble(value);
+    }
+
+    @Override
+    public void writeUnsignedVarint(int value) {
+        writeUnsigned(Integer.toUnsignedLong(value));
+    }
+
+    @Override
+    public void writeVarint(int value) {
+        writeUnsigned(Integer.toUnsignedLong((value << 1) ^ (value >> (Integer.SIZE - 1))));
+    }
+
+    @Override
+    public void writeVarlong(long value) {
+        writeUnsigned((value << 1) ^ (value >> (Long.SIZE - 1)));
+    }
+
+    private void writeUnsigned(long value) {
+        long rest = value;
+        while ((rest & ~0x7FL) != 0) {
+            part.writeByte((int) ((rest & 0x7F) | 0x80));
+            rest >>>= 7;
+        }
+        part.writeByte((int) rest);
+    }
+}

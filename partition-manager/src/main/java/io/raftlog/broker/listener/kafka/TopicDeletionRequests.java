@@ -1,0 +1,99 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.broker.api.DeleteTopicHandler;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.DeleteTopicsResponseData;
+import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
+import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResultCollection;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.DeleteTopicsRequest;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Deletes topics, by name or by id. As in Kafka, repeated entries are refused, and so is a name together with its id.
+ *
+ * <p>Thread-safe.
+ */
+final class TopicDeletionRequests {
+    private final KafkaBackend backend;
+
+    private record Target(@Nullable String name, Uuid id) {
+        boolean hasId() {
+            return !id.equals(Uuid.ZERO_UUID);
+        }
+
+        boolean isWellFormed() {
+            return (name == null) == hasId();
+        }
+    }
+
+    TopicDeletionRequests(KafkaBackend backend) {
+        this.backend = backend;
+    }
+
+    void serveIn(KafkaApis apis) {
+        apis.<DeleteTopicsRequest>serve(ApiKeys.DELETE_TOPICS, (context, request) -> delete(request));
+    }
+
+    private CompletableFuture<DeleteTopicsResponseData> delete(DeleteTopicsRequest request) {
+        List<Target> targets = request.topics().stream()
+                .map(topic -> new Target(topic.name(), topic.topicId()))
+                .toList();
+        List<Target> wellFormed = targets.stream().filter(Target::isWellFormed).toList();
+        Set<Target> duplicates = Duplicates.of(wellFormed, target -> target);
+        Set<Target> distinct = new LinkedHashSet<>(wellFormed);
+        List<Target> answered = new ArrayList<>(
+                targets.stream().filter(target -> !target.isWellFormed()).toList());
+        for (Target byName : wellFormed) {
+            Optional<Target> byId = backend.topic(byName.name(), Uuid.ZERO_UUID)
+                    .map(topic -> new Target(null, KafkaBackend.uuid(topic.id())))
+                    .filter(distinct::contains);
+            if (byId.isPresent() && !duplicates.contains(byName)) {
+                // Refused like one entry that has both.
+                answered.add(new Target(byName.name(), byId.get().id()));
+                distinct.remove(byName);
+                distinct.remove(byId.get());
+            }
+        }
+        distinct.addAll(duplicates);
+        answered.addAll(distinct);
+        return ApiResults.all(answered.stream()
+                        .map(target ->
+                                ApiResults.attempt(() -> delete(target, duplicates), error -> refused(target, error)))
+                        .toList())
+                .thenApply(results -> new DeleteTopicsResponseData()
+                        .setResponses(new DeletableTopicResultCollection(results.iterator())));
+    }
+
+    private CompletableFuture<DeletableTopicResult> delete(Target target, Set<Target> duplicates) {
+        if (!target.isWellFormed()) {
+            throw new InvalidRequestException("a topic is deleted either by its name or by its id");
+        } else if (duplicates.contains(target)) {
+            throw new InvalidRequestException("the request names this topic more than once");
+        }
+        DeleteTopicHandler handler = backend.handlers().deleteTopic();
+        String name = target.name();
+        return (name == null ? handler.handle(KafkaBackend.uuid(target.id()), false) : handler.handle(name, false))
+                .thenApply(ApiResults::valueOf)
+                .thenApply(topic ->
+                        new DeletableTopicResult().setName(topic.name()).setTopicId(KafkaBackend.uuid(topic.id())));
+    }
+
+    private static DeletableTopicResult refused(Target target, ApiError error) {
+        boolean unknownId = target.hasId() && error.is(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        return new DeletableTopicResult()
+                .setName(target.name())
+                .setTopicId(target.id())
+                .setErrorCode((unknownId ? Errors.UNKNOWN_TOPIC_ID : error.error()).code())
+                .setErrorMessage(error.message());
+    }
+}

@@ -1,0 +1,107 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.broker.listener.kafka.KafkaBackend.Layout;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.RegisteredTopic;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData.TopicRequest;
+import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
+import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.Cursor;
+import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponsePartition;
+import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponseTopic;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DescribeTopicPartitionsRequest;
+
+/**
+ * Lists partitions by topic name, so many at a time; the next request goes on where the answer to the last one says (KIP-966).
+ *
+ * <p>Thread-safe.
+ */
+final class TopicPartitionsRequests {
+    private static final int MOST_PARTITIONS = 2_000;
+
+    private final KafkaBackend backend;
+
+    TopicPartitionsRequests(KafkaBackend backend) {
+        this.backend = backend;
+    }
+
+    void serveIn(KafkaApis apis) {
+        apis.<DescribeTopicPartitionsRequest>serve(
+                ApiKeys.DESCRIBE_TOPIC_PARTITIONS, (context, request) -> describe(request));
+    }
+
+    private CompletableFuture<DescribeTopicPartitionsResponseData> describe(DescribeTopicPartitionsRequest request) {
+        List<String> asked =
+                request.data().topics().stream().map(TopicRequest::name).toList();
+        var cursor = request.data().cursor();
+        int limit = request.data().responsePartitionLimit();
+        if (cursor != null
+                && (cursor.partitionIndex() < 0 || !(asked.isEmpty() || asked.contains(cursor.topicName())))) {
+            return CompletableFuture.completedFuture((DescribeTopicPartitionsResponseData)
+                    request.getErrorResponse(Errors.INVALID_REQUEST.exception()).data());
+        }
+        return backend.imageWith(asked).thenApply(image -> {
+            var topics = new TreeSet<>(asked.isEmpty() ? image.topics().keySet() : asked);
+            if (cursor == null) {
+                return page(image, topics, 0, limit);
+            }
+            int firstPartition = topics.contains(cursor.topicName()) ? cursor.partitionIndex() : 0;
+            return page(image, topics.tailSet(cursor.topicName()), firstPartition, limit);
+        });
+    }
+
+    /** @param firstPartition of the first topic; the others are shown from 0 on */
+    private DescribeTopicPartitionsResponseData page(
+            MetadataImage image, SortedSet<String> topics, int firstPartition, int limit) {
+        var response = new DescribeTopicPartitionsResponseData();
+        int room = Math.max(1, Math.min(limit, MOST_PARTITIONS));
+        int from = firstPartition;
+        for (String name : topics) {
+            if (room == 0) {
+                return response.setNextCursor(new Cursor().setTopicName(name).setPartitionIndex(0));
+            }
+            var described = new DescribeTopicPartitionsResponseTopic()
+                    .setName(name)
+                    .setIsInternal(Topic.isInternal(name))
+                    .setTopicAuthorizedOperations(AuthorizedOperations.TOPIC.field(true));
+            response.topics().add(described);
+            RegisteredTopic topic = image.topic(name).orElse(null);
+            if (topic == null) {
+                described.setErrorCode(KafkaErrors.ofMissingTopic(name).code());
+                from = 0;
+                continue;
+            }
+            described.setTopicId(KafkaBackend.uuid(topic.id()));
+            int end = (int) Math.min(topic.partitions().size(), (long) from + room);
+            for (int partition = from; partition < end; partition++) {
+                described.partitions().add(partition(topic, partition));
+                room--;
+            }
+            if (end < topic.partitions().size()) {
+                return response.setNextCursor(new Cursor().setTopicName(name).setPartitionIndex(end));
+            }
+            from = 0;
+        }
+        return response;
+    }
+
+    private DescribeTopicPartitionsResponsePartition partition(RegisteredTopic topic, int partition) {
+        Layout layout = backend.layout(topic, partition);
+        return new DescribeTopicPartitionsResponsePartition()
+                .setErrorCode(layout.error())
+                .setPartitionIndex(partition)
+                .setLeaderId(layout.leaderId())
+                .setLeaderEpoch(layout.leaderEpoch())
+                .setReplicaNodes(layout.replicas())
+                .setIsrNodes(layout.alive())
+                .setEligibleLeaderReplicas(List.of())
+                .setLastKnownElr(List.of())
+                .setOfflineReplicas(layout.offline());
+    }
+}

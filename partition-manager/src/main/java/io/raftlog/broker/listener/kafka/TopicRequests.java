@@ -1,0 +1,306 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.broker.api.AlterTopicHandler.TopicChange;
+import io.raftlog.broker.api.CreateTopicHandler.NewTopic;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.NodeState;
+import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.TopicConfigs;
+import io.raftlog.metadata.TopicRules;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.InvalidPartitionsException;
+import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
+import org.apache.kafka.common.errors.InvalidReplicationFactorException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.InvalidTopicException;
+import org.apache.kafka.common.errors.PolicyViolationException;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsAssignment;
+import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
+import org.apache.kafka.common.message.CreatePartitionsResponseData;
+import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableReplicaAssignment;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicConfigs;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResultCollection;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.CreatePartitionsRequest;
+import org.apache.kafka.common.requests.CreateTopicsRequest;
+
+/**
+ * Creates topics and adds partitions. An answer waits for the {@linkplain PreferredLeaders leaders} of the new partitions, and
+ * is a success also if the request's timeout ends first: the partitions exist. A request with several faults gets the error
+ * that Kafka finds first.
+ *
+ * <p>Thread-safe.
+ */
+final class TopicRequests {
+    private static final Duration MAX_LEADER_WAIT = Duration.ofMinutes(2);
+
+    private final KafkaBackend backend;
+    private final PreferredLeaders leaders;
+    private final TopicSettings settings;
+
+    TopicRequests(KafkaBackend backend) {
+        this.backend = backend;
+        this.leaders = new PreferredLeaders(backend);
+        this.settings = new TopicSettings(backend);
+    }
+
+    void serveIn(KafkaApis apis) {
+        apis.<CreateTopicsRequest>serve(ApiKeys.CREATE_TOPICS, (context, request) -> create(request.data()));
+        apis.<CreatePartitionsRequest>serve(
+                ApiKeys.CREATE_PARTITIONS, (context, request) -> addPartitions(request.data()));
+    }
+
+    /** Ends before the request's timeout: Kafka's clients give up at that very moment, and their retry finds the topic. */
+    private record Deadline(long nanos) {
+        static Deadline within(int timeoutMs) {
+            long wait = Math.min(Duration.ofMillis(timeoutMs).toNanos() / 5 * 4, MAX_LEADER_WAIT.toNanos());
+            return new Deadline(System.nanoTime() + wait);
+        }
+
+        Duration remaining() {
+            return Duration.ofNanos(nanos - System.nanoTime());
+        }
+    }
+
+    private static <T> Stream<T> namedOnce(Collection<T> topics, Function<T, String> name) {
+        Map<String, Long> counts = topics.stream().collect(Collectors.groupingBy(name, Collectors.counting()));
+        return topics.stream().filter(topic -> counts.getOrDefault(name.apply(topic), 0L) == 1);
+    }
+
+    /**
+     * One result for each name. A name that comes twice is refused. If the others ask for too many partitions, the request
+     * fails as a whole, with a result for each entry.
+     */
+    private static <T, R> CompletableFuture<List<R>> forEachTopic(
+            Collection<T> topics,
+            Function<T, String> name,
+            CompletableFuture<Long> newPartitions,
+            Function<T, CompletableFuture<R>> action,
+            BiFunction<String, ApiError, R> refused) {
+        Map<String, List<T>> byName =
+                topics.stream().collect(Collectors.groupingBy(name, LinkedHashMap::new, Collectors.toList()));
+        Function<List<T>, CompletableFuture<R>> result = named -> ApiResults.attempt(
+                () -> {
+                    if (named.size() > 1) {
+                        throw new InvalidRequestException("the request names this topic more than once");
+                    }
+                    return action.apply(named.get(0));
+                },
+                error -> refused.apply(name.apply(named.get(0)), error));
+        return ApiResults.attempt(
+                () -> newPartitions.thenCompose(count -> {
+                    if (count > TopicRules.MAX_NEW_PARTITIONS) {
+                        throw new PolicyViolationException(
+                                "the request asks for " + count + " new partitions, more than "
+                                        + TopicRules.MAX_NEW_PARTITIONS + " (send several requests)");
+                    }
+                    return ApiResults.all(byName.values().stream().map(result).toList());
+                }),
+                error -> topics.stream()
+                        .map(topic -> refused.apply(name.apply(topic), error))
+                        .toList());
+    }
+
+    CompletableFuture<CreateTopicsResponseData> create(CreateTopicsRequestData request) {
+        Deadline deadline = Deadline.within(request.timeoutMs());
+        long partitions = namedOnce(request.topics(), CreatableTopic::name)
+                .filter(topic -> !topic.name().equals(Topic.CLUSTER_METADATA_TOPIC_NAME))
+                .mapToLong(this::partitions)
+                .sum();
+        return forEachTopic(
+                        request.topics(),
+                        CreatableTopic::name,
+                        CompletableFuture.completedFuture(partitions),
+                        topic -> create(topic, request.validateOnly(), deadline),
+                        (name, error) -> new CreatableTopicResult()
+                                .setName(name)
+                                .setErrorCode(error.error().code())
+                                .setErrorMessage(error.message()))
+                .thenApply(results -> new CreateTopicsResponseData()
+                        .setTopics(new CreatableTopicResultCollection(results.iterator())));
+    }
+
+    private int partitions(CreatableTopic topic) {
+        if (!topic.assignments().isEmpty()) {
+            return topic.assignments().size();
+        }
+        return topic.numPartitions() == CreateTopicsRequest.NO_NUM_PARTITIONS
+                ? backend.config().topicDefaults().partitions()
+                : Math.max(0, topic.numPartitions());
+    }
+
+    private CompletableFuture<CreatableTopicResult> create(
+            CreatableTopic topic, boolean validateOnly, Deadline deadline) {
+        MetadataImage image = backend.metadata().image();
+        // The name may be free although this node's copy of the metadata still has it.
+        CompletableFuture<MetadataImage> current =
+                holderOfName(topic.name(), image).isPresent()
+                        ? backend.metadata().freshImage().thenApply(ApiResults::valueOf)
+                        : CompletableFuture.completedFuture(image);
+        return current.thenCompose(now -> backend.handlers().createTopic().handle(newTopic(topic, validateOnly, now)))
+                .thenApply(answer -> ApiResults.valueOf(answer).topic())
+                .thenCompose(created ->
+                        leaders.await(created.id(), 0, deadline.remaining()).thenApply(led -> result(created)));
+    }
+
+    /** The topic that has this name, or one that differs only in '.' and '_': Kafka takes those for the same. */
+    static Optional<String> holderOfName(String name, MetadataImage image) {
+        return image.topic(name).isPresent() || !Topic.hasCollisionChars(name)
+                ? image.topic(name).map(RegisteredTopic::name)
+                : image.topics().keySet().stream()
+                        .filter(other -> Topic.hasCollision(name, other))
+                        .findFirst();
+    }
+
+    private NewTopic newTopic(CreatableTopic topic, boolean validateOnly, MetadataImage image) {
+        ApiResults.throwIfRefused(TopicRules.checkNewName(topic.name(), image));
+        holderOfName(topic.name(), image).ifPresent(other -> {
+            throw new InvalidTopicException("topic " + topic.name() + " collides with the existing topic " + other);
+        });
+        Map<String, String> configs = new HashMap<>();
+        for (CreatableTopicConfig config : topic.configs()) {
+            if (config.value() == null) {
+                throw new InvalidConfigurationException(config.name() + " has no value");
+            }
+            configs.put(config.name(), config.value());
+        }
+        ApiResults.throwIfRefused(TopicConfigs.check(configs, 1));
+        List<List<Integer>> assignments = assignments(topic);
+        requireProposable(assignments, image);
+        int replicas = assignments.isEmpty()
+                ? topic.replicationFactor()
+                : assignments.get(0).size();
+        if (assignments.isEmpty() && (replicas == 0 || replicas < CreateTopicsRequest.NO_REPLICATION_FACTOR)) {
+            throw new InvalidReplicationFactorException("a partition has at least one replica");
+        } else if (partitions(topic) == 0) {
+            throw new InvalidPartitionsException("a topic has at least one partition");
+        }
+        int replicationFactor = replicas == CreateTopicsRequest.NO_REPLICATION_FACTOR
+                ? backend.config().topicDefaults().replicationFactor()
+                : TopicRules.oddReplicationFactor(replicas, activeNodes(image));
+        return new NewTopic(topic.name(), partitions(topic), replicationFactor, configs, validateOnly, assignments);
+    }
+
+    /** By partition. */
+    private static List<List<Integer>> assignments(CreatableTopic topic) {
+        if (!topic.assignments().isEmpty()
+                && (topic.replicationFactor() != CreateTopicsRequest.NO_REPLICATION_FACTOR
+                        || topic.numPartitions() != CreateTopicsRequest.NO_NUM_PARTITIONS)) {
+            throw new InvalidRequestException(
+                    "with assignments, the number of partitions and the replication factor must be -1");
+        }
+        return IntStream.range(0, topic.assignments().size())
+                .mapToObj(partition -> Optional.ofNullable(topic.assignments().find(partition))
+                        .map(CreatableReplicaAssignment::brokerIds)
+                        .orElseThrow(() -> new InvalidReplicaAssignmentException("partition " + partition
+                                + " has no assignment (number the partitions from 0, each once)")))
+                .toList();
+    }
+
+    /** The metadata group checks assignments; this keeps their size within that of a command. */
+    private static void requireProposable(List<List<Integer>> assignments, MetadataImage image) {
+        if (assignments.stream().anyMatch(nodes -> nodes.size() > image.nodes().size())) {
+            throw new InvalidReplicaAssignmentException("an assignment has more nodes than the cluster");
+        }
+    }
+
+    private static int activeNodes(MetadataImage image) {
+        return (int) image.nodes().keySet().stream()
+                .filter(node -> image.membership().state(node) == NodeState.ACTIVE)
+                .count();
+    }
+
+    private CreatableTopicResult result(RegisteredTopic topic) {
+        Uuid id = KafkaBackend.uuid(topic.id());
+        return new CreatableTopicResult()
+                .setName(topic.name())
+                .setErrorMessage(null)
+                .setTopicId(id)
+                .setNumPartitions(topic.partitions().size())
+                .setReplicationFactor((short) topic.replicationFactor())
+                .setConfigs(settings.of(topic.configs(), topic.replicationFactor()).stream()
+                        .map(setting -> new CreatableTopicConfigs()
+                                .setName(setting.name())
+                                // Unlike DescribeConfigs, this response repeats a value as it was written.
+                                .setValue(topic.configs().getOrDefault(setting.name(), setting.value()))
+                                .setConfigSource(setting.source().id()))
+                        .toList());
+    }
+
+    private CompletableFuture<CreatePartitionsResponseData> addPartitions(CreatePartitionsRequestData request) {
+        Deadline deadline = Deadline.within(request.timeoutMs());
+        // How many partitions are new depends on how many there are now.
+        CompletableFuture<MetadataImage> current =
+                backend.metadata().freshImage().thenApply(ApiResults::valueOf);
+        CompletableFuture<Long> newPartitions = current.thenApply(image -> namedOnce(
+                        request.topics(), CreatePartitionsTopic::name)
+                .mapToLong(topic -> image.topic(topic.name())
+                        .map(known -> Math.max(
+                                0, (long) topic.count() - known.partitions().size()))
+                        .orElse(0L))
+                .sum());
+        return forEachTopic(
+                        request.topics(),
+                        CreatePartitionsTopic::name,
+                        newPartitions,
+                        topic -> current.thenCompose(
+                                        image -> addPartitions(topic, request.validateOnly(), image, deadline))
+                                .thenApply(led -> new CreatePartitionsTopicResult().setName(topic.name())),
+                        (name, error) -> new CreatePartitionsTopicResult()
+                                .setName(name)
+                                .setErrorCode(error.error().code())
+                                .setErrorMessage(error.message()))
+                .thenApply(results -> new CreatePartitionsResponseData().setResults(results));
+    }
+
+    private CompletableFuture<Void> addPartitions(
+            CreatePartitionsTopic asked, boolean validateOnly, MetadataImage image, Deadline deadline) {
+        RegisteredTopic topic = image.topic(asked.name())
+                .orElseThrow(() -> ApiResults.exception(
+                        TopicRules.unknownTopic(asked.name(), image.topics().keySet())));
+        int before = topic.partitions().size();
+        if (asked.count() <= before) {
+            throw new InvalidPartitionsException(
+                    "the topic already has " + before + " partitions; " + asked.count() + " would be no increase");
+        } else if (asked.assignments() != null && asked.assignments().size() != asked.count() - before) {
+            throw new InvalidReplicaAssignmentException("each new partition needs one assignment (or give null)");
+        }
+        List<List<Integer>> assignments = asked.assignments() == null
+                ? List.of()
+                : asked.assignments().stream()
+                        .map(CreatePartitionsAssignment::brokerIds)
+                        .toList();
+        requireProposable(assignments, image);
+        // Kafka's tools have no way to say that the order of keys may break.
+        var change = new TopicChange(topic.name(), Map.of(), Set.of(), asked.count(), true, validateOnly, assignments);
+        return backend.handlers()
+                .alterTopic()
+                .handle(change)
+                .thenApply(ApiResults::valueOf)
+                .thenCompose(added -> leaders.await(topic.id(), before, deadline.remaining()));
+    }
+}

@@ -1,0 +1,125 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.broker.api.AlterTopicHandler.TopicChange;
+import io.raftlog.broker.listener.kafka.ConfigChange.Operation;
+import io.raftlog.broker.storage.LogPolicies;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.TopicConfigs;
+import io.raftlog.metadata.TopicRules;
+import io.raftlog.protocol.Names;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
+import org.apache.kafka.server.config.ConfigSynonym;
+import org.apache.kafka.server.config.ServerTopicConfigSynonyms;
+
+/**
+ * The settings of topics. One that is set is shown with that value even where it has no effect: tools that keep topics in a
+ * declared state would otherwise set it again and again.
+ *
+ * <p>Thread-safe.
+ */
+final class TopicSettings implements ConfigResources {
+    private static final ConfigDef DEFINITIONS = TopicConfigs.definitions();
+
+    private final KafkaBackend backend;
+    private final Map<String, String> nodeDefaults;
+
+    TopicSettings(KafkaBackend backend) {
+        this.backend = backend;
+        this.nodeDefaults = LogPolicies.nodeDefaults(backend.config());
+    }
+
+    @Override
+    public CompletableFuture<Set<String>> names() {
+        return CompletableFuture.completedFuture(
+                backend.metadata().image().topics().keySet());
+    }
+
+    @Override
+    public CompletableFuture<List<Setting>> describe(String name) {
+        ApiResults.throwIfRefused(Names.check("topic name", name));
+        return backend.metadata()
+                .topic(name)
+                .thenApply(ApiResults::valueOf)
+                .thenApply(topic -> of(topic.configs(), topic.replicationFactor()));
+    }
+
+    /** All settings of a topic for which these are set, by name. */
+    List<Setting> of(Map<String, String> set, int replicationFactor) {
+        Map<String, Object> defaults =
+                TopicConfigs.values(TopicConfigs.effective(Map.of(), replicationFactor, nodeDefaults));
+        Map<String, Object> values = TopicConfigs.values(set);
+        return DEFINITIONS.configKeys().values().stream()
+                .filter(key -> !key.internalConfig || set.containsKey(key.name))
+                .sorted(Comparator.comparing(key -> key.name))
+                .map(key -> setting(key, set.containsKey(key.name), values, defaults))
+                .toList();
+    }
+
+    private Setting setting(
+            ConfigDef.ConfigKey key, boolean isSet, Map<String, Object> values, Map<String, Object> defaults) {
+        String byDefault = ConfigDef.convertToString(defaults.get(key.name), key.type);
+        String value = isSet ? ConfigDef.convertToString(values.get(key.name), key.type) : byDefault;
+        ConfigSource defaultSource =
+                nodeDefaults.containsKey(key.name) && backend.config().set().containsKey(key.name)
+                        ? ConfigSource.STATIC_BROKER_CONFIG
+                        : ConfigSource.DEFAULT_CONFIG;
+        List<Synonym> synonyms = new ArrayList<>();
+        if (isSet) {
+            synonyms.add(new Synonym(key.name, value, ConfigSource.TOPIC_CONFIG));
+        }
+        // Where brokers have a setting in several units, Kafka names none of them.
+        List<ConfigSynonym> ofBrokers =
+                ServerTopicConfigSynonyms.ALL_TOPIC_CONFIG_SYNONYMS.getOrDefault(key.name, List.of());
+        if (ofBrokers.size() == 1) {
+            synonyms.add(new Synonym(ofBrokers.get(0).name(), byDefault, defaultSource));
+        }
+        ConfigSource source = isSet ? ConfigSource.TOPIC_CONFIG : defaultSource;
+        return new Setting(key.name, value, source, false, key.type, key.documentation, synonyms);
+    }
+
+    @Override
+    public CompletableFuture<?> alter(String name, ConfigChange change, boolean validateOnly) {
+        if (name.isEmpty()) {
+            throw new InvalidRequestException("the topic has no name");
+        }
+        CompletableFuture<MetadataImage> image = change.isRelative()
+                ? backend.metadata().freshImage().thenApply(ApiResults::valueOf)
+                : backend.imageWith(List.of(name));
+        return image.thenCompose(current ->
+                        backend.handlers().alterTopic().handle(topicChange(name, change, validateOnly, current)))
+                .thenApply(ApiResults::valueOf);
+    }
+
+    /** Names only the keys that the client changes, so that a concurrent change of others is kept. */
+    private static TopicChange topicChange(
+            String name, ConfigChange change, boolean validateOnly, MetadataImage image) {
+        Optional<RegisteredTopic> topic = image.topic(name);
+        Map<String, String> before = topic.isPresent() ? topic.get().configs() : Map.of();
+        Map<String, String> set = new HashMap<>(change.applyTo(before, DEFINITIONS));
+        if (topic.isEmpty()) {
+            ApiResults.throwIfRefused(Names.check("topic name", name));
+            throw ApiResults.exception(TopicConfigs.check(set, 1)
+                    .orElseGet(
+                            () -> TopicRules.unknownTopic(name, image.topics().keySet())));
+        }
+        Set<String> changed = new HashSet<>(change.replacesAll() ? before.keySet() : Set.of());
+        change.operations().stream().map(Operation::key).forEach(changed::add);
+        set.keySet().retainAll(changed);
+        Set<String> unset = new HashSet<>(changed);
+        unset.removeAll(set.keySet());
+        unset.retainAll(DEFINITIONS.names());
+        return new TopicChange(name, set, unset, 0, false, validateOnly);
+    }
+}

@@ -1,0 +1,136 @@
+package io.raftlog.broker.listener.kafka;
+
+import com.google.re2j.Pattern;
+import com.google.re2j.PatternSyntaxException;
+import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.transaction.Transaction;
+import io.raftlog.metadata.transaction.Transaction.Phase;
+import io.raftlog.model.PartitionId;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData.TopicData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
+import org.apache.kafka.common.message.ListTransactionsResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DescribeTransactionsRequest;
+import org.apache.kafka.common.requests.ListTransactionsRequest;
+
+/**
+ * Lists and describes transactions, by this node's copy.
+ *
+ * <p>Thread-safe.
+ */
+final class TransactionListRequests {
+    /** Kafka's. No transaction here is ever in the last two. */
+    private static final Set<String> STATES = Stream.concat(
+                    Stream.of(Phase.values()).map(TransactionListRequests::name),
+                    Stream.of("PrepareEpochFence", "Dead"))
+            .collect(Collectors.toUnmodifiableSet());
+
+    private final KafkaBackend backend;
+    private final InstantSource clock;
+
+    TransactionListRequests(KafkaBackend backend, InstantSource clock) {
+        this.backend = backend;
+        this.clock = clock;
+    }
+
+    void serveIn(KafkaApis apis) {
+        apis.<DescribeTransactionsRequest>serve(
+                ApiKeys.DESCRIBE_TRANSACTIONS,
+                (context, request) -> CompletableFuture.completedFuture(new DescribeTransactionsResponseData()
+                        .setTransactionStates(request.data().transactionalIds().stream()
+                                .map(this::describe)
+                                .toList())));
+        apis.<ListTransactionsRequest>serve(
+                ApiKeys.LIST_TRANSACTIONS,
+                (context, request) -> CompletableFuture.completedFuture(list(request.data())));
+    }
+
+    private TransactionState describe(String id) {
+        TransactionState state = new TransactionState().setTransactionalId(id);
+        Optional<Transaction> found =
+                backend.transactions().images().transactions().find(id);
+        if (id.isEmpty()) {
+            return state.setErrorCode(Errors.INVALID_REQUEST.code());
+        }
+        if (found.isEmpty()) {
+            return state.setErrorCode(Errors.TRANSACTIONAL_ID_NOT_FOUND.code());
+        }
+        Transaction transaction = found.get();
+        for (PartitionId partition : transaction.partitions()) {
+            backend.metadata()
+                    .image()
+                    .topic(partition.topicId())
+                    .map(RegisteredTopic::name)
+                    .ifPresent(topic -> {
+                        TopicData data = state.topics().find(topic);
+                        if (data == null) {
+                            data = new TopicData().setTopic(topic);
+                            state.topics().add(data);
+                        }
+                        data.partitions().add(partition.partition());
+                    });
+        }
+        return state.setTransactionState(name(transaction.phase()))
+                .setProducerId(transaction.producerId())
+                .setProducerEpoch(transaction.epoch())
+                .setTransactionTimeoutMs(transaction.timeoutMs())
+                .setTransactionStartTimeMs(transaction.startedAtMs());
+    }
+
+    /** Clients ask all nodes and put the answers together, so only one has an answer. */
+    private ListTransactionsResponseData list(ListTransactionsRequestData request) {
+        var response = new ListTransactionsResponseData();
+        if (backend.metadata().leaderId() != backend.nodeId()) {
+            return response;
+        }
+        response.setUnknownStateFilters(request.stateFilters().stream()
+                .distinct()
+                .filter(state -> !STATES.contains(state))
+                .toList());
+        Optional<Pattern> ids;
+        try {
+            ids = Optional.ofNullable(request.transactionalIdPattern())
+                    .filter(pattern -> !pattern.isEmpty())
+                    .map(Pattern::compile);
+        } catch (PatternSyntaxException e) {
+            return new ListTransactionsResponseData().setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code());
+        }
+        long nowMs = clock.millis();
+        for (Transaction transaction :
+                backend.transactions().images().transactions().all()) {
+            String state = name(transaction.phase());
+            boolean wanted = (request.stateFilters().isEmpty()
+                            || request.stateFilters().contains(state))
+                    && (request.producerIdFilters().isEmpty()
+                            || request.producerIdFilters().contains(transaction.producerId()))
+                    && (request.durationFilter() < 0 || nowMs - transaction.startedAtMs() > request.durationFilter())
+                    && (ids.isEmpty() || ids.get().matches(transaction.id()));
+            if (wanted) {
+                response.transactionStates()
+                        .add(new ListTransactionsResponseData.TransactionState()
+                                .setTransactionalId(transaction.id())
+                                .setProducerId(transaction.producerId())
+                                .setTransactionState(state));
+            }
+        }
+        return response;
+    }
+
+    /** As Kafka writes it: {@code PrepareCommit}. */
+    private static String name(Phase phase) {
+        return Arrays.stream(phase.name().split("_", -1))
+                .map(word -> word.charAt(0) + word.substring(1).toLowerCase(Locale.ROOT))
+                .collect(Collectors.joining());
+    }
+}

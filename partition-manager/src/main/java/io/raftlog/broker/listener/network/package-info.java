@@ -1,0 +1,5 @@
+/** Limits on network connections, shared by the protocol fronts. */
+@NullMarked
+package io.raftlog.broker.listener.network;
+
+import org.jspecify.annotations.NullMarked;

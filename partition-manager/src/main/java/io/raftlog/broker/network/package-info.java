@@ -1,5 +1,0 @@
-/** Limits on network connections, shared by the protocol fronts. */
-@NullMarked
-package io.raftlog.broker.network;
-
-import org.jspecify.annotations.NullMarked;

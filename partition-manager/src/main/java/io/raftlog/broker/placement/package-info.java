@@ -1,5 +1,0 @@
-/** Makes the replicas and Raft groups of this node match the metadata, and changes group members one at a time. */
-@NullMarked
-package io.raftlog.broker.placement;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,58 @@
+package io.raftlog.broker.runtime;
+
+import io.raftlog.broker.api.RequestTimer;
+import io.raftlog.common.DaemonThreads;
+import io.raftlog.record.RecordBatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The threads that the requests of a node share.
+ *
+ * @param requests run handlers and read files
+ * @param commits run callbacks after a commit; separate, so that requests do not delay acknowledgements
+ * @param codecs check compressed batches; separate, so that they delay no other request
+ * @param alarms runs timeouts, and nothing that blocks
+ */
+public record NodeThreads(
+        ExecutorService requests, ExecutorService commits, ExecutorService codecs, ScheduledThreadPoolExecutor alarms)
+        implements AutoCloseable {
+    private static final int LEAST_REQUEST_THREADS = 4;
+    private static final int LEAST_COMMIT_THREADS = 2;
+    /** A thread may hold all records of a batch, uncompressed. Together they get a quarter of the heap at most. */
+    private static final long HEAP_PER_CODEC_THREAD = 4L * RecordBatch.MAX_UNCOMPRESSED_BYTES;
+
+    public static NodeThreads start() {
+        int processors = Runtime.getRuntime().availableProcessors();
+        long codecThreads = Math.min(processors, Runtime.getRuntime().maxMemory() / HEAP_PER_CODEC_THREAD);
+        ScheduledThreadPoolExecutor alarms =
+                new ScheduledThreadPoolExecutor(1, DaemonThreads.numbered("raftlog-alarms"));
+        // Most waits end before their timeout; their timers must not pile up until then.
+        alarms.setRemoveOnCancelPolicy(true);
+        return new NodeThreads(
+                Executors.newFixedThreadPool(
+                        Math.max(LEAST_REQUEST_THREADS, 2 * processors), DaemonThreads.numbered("raftlog-requests")),
+                Executors.newFixedThreadPool(
+                        Math.max(LEAST_COMMIT_THREADS, processors), DaemonThreads.numbered("raftlog-commits")),
+                Executors.newFixedThreadPool((int) Math.max(1, codecThreads), DaemonThreads.numbered("raftlog-codecs")),
+                alarms);
+    }
+
+    public RequestTimer timer() {
+        return (delay, action) -> {
+            Future<?> due = alarms.schedule(action, delay.toMillis(), TimeUnit.MILLISECONDS);
+            return () -> due.cancel(false);
+        };
+    }
+
+    @Override
+    public void close() {
+        alarms.shutdownNow();
+        requests.shutdown();
+        commits.shutdown();
+        codecs.shutdown();
+    }
+}

@@ -1,5 +1,0 @@
-/** Periodic tasks, shared threads, and closing them in order. */
-@NullMarked
-package io.raftlog.broker.schedule;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,110 @@
+package io.raftlog.broker.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.model.PartitionId;
+import io.raftlog.record.BatchRules;
+import io.raftlog.record.CodecAndLevel;
+import io.raftlog.record.CompressionCodec;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatchBuilder;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class BatchValidationTest {
+    private static final int VALUE_BYTES = 100_000;
+    private static final BatchRules AS_SENT = BatchRules.upTo(RecordBatch.MAX_BYTES);
+    private static final BatchRules UNCOMPRESSED = new BatchRules(
+            RecordBatch.MAX_BYTES,
+            Integer.MAX_VALUE,
+            false,
+            false,
+            timestamp -> Optional.empty(),
+            Optional.of(CodecAndLevel.of(CompressionCodec.NONE)));
+
+    private final Deque<Runnable> tasks = new ArrayDeque<>();
+    private final BatchValidation validation = new BatchValidation(tasks::add, VALUE_BYTES * 3 / 2);
+    /** The timestamps of the batches that were passed on, which serve as their names. */
+    private final List<Long> passedOn = new ArrayList<>();
+
+    private final List<CompletableFuture<String>> answers = new ArrayList<>();
+
+    @Test
+    void aBatchWaitsForTheCompressedOneBeforeItInItsPartitionOnly() {
+        send(0, 1, CompressionCodec.GZIP, AS_SENT);
+        send(0, 2, CompressionCodec.NONE, AS_SENT);
+        send(1, 3, CompressionCodec.NONE, AS_SENT);
+        assertThat(passedOn).containsExactly(3L);
+
+        runTasks();
+        send(0, 4, CompressionCodec.NONE, AS_SENT);
+
+        assertThat(passedOn).containsExactly(3L, 1L, 2L, 4L);
+    }
+
+    @Test
+    void batchesThatGrowWaitUntilEarlierOnesAreAnswered() {
+        var first = send(0, 1, CompressionCodec.ZSTD, UNCOMPRESSED);
+        send(0, 2, CompressionCodec.ZSTD, UNCOMPRESSED);
+        send(0, 3, CompressionCodec.ZSTD, UNCOMPRESSED);
+        send(0, 4, CompressionCodec.NONE, UNCOMPRESSED);
+        runTasks();
+        assertThat(passedOn).containsExactly(1L, 2L);
+
+        answers.get(0).complete("appended");
+        runTasks();
+
+        assertThat(first).isCompletedWithValue("appended");
+        assertThat(passedOn).containsExactly(1L, 2L, 3L, 4L);
+    }
+
+    @Test
+    void aFailureDoesNotHoldUpLaterBatches() {
+        var failed =
+                validation.validate(partition(0), List.of(batch(1, CompressionCodec.LZ4)), AS_SENT, (sent, results) -> {
+                    throw new IllegalStateException("closed");
+                });
+        send(0, 2, CompressionCodec.NONE, AS_SENT);
+
+        runTasks();
+
+        assertThat(failed.get(0)).isCompletedExceptionally();
+        assertThat(passedOn).containsExactly(2L);
+    }
+
+    private CompletableFuture<String> send(int partition, long timestamp, CompressionCodec codec, BatchRules rules) {
+        return validation
+                .validate(partition(partition), List.of(batch(timestamp, codec)), rules, (sent, results) -> {
+                    assertThat(results.get(0).refusal()).isEmpty();
+                    passedOn.add(timestamp);
+                    var answer = new CompletableFuture<String>();
+                    answers.add(answer);
+                    return List.of(answer);
+                })
+                .get(0);
+    }
+
+    /** The latest first, as threads may. */
+    private void runTasks() {
+        while (!tasks.isEmpty()) {
+            tasks.removeLast().run();
+        }
+    }
+
+    private static PartitionId partition(int number) {
+        return new PartitionId(PartitionId.toTopicId(new UUID(5, 0)), number);
+    }
+
+    private static ByteBuffer batch(long timestamp, CompressionCodec codec) {
+        var builder = new RecordBatchBuilder(codec, 2 * VALUE_BYTES);
+        builder.tryAppend(timestamp, null, ByteBuffer.allocate(VALUE_BYTES), List.of());
+        return builder.build(-1, (short) -1, -1);
+    }
+}

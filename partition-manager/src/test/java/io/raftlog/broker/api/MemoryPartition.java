@@ -1,0 +1,285 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.log.StoredBatches;
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.AppendResult;
+import io.raftlog.partition.EpochEnd;
+import io.raftlog.partition.FetchResult;
+import io.raftlog.partition.Isolation;
+import io.raftlog.partition.LocalPartition;
+import io.raftlog.partition.PartitionCheckpoint;
+import io.raftlog.partition.PartitionReplica;
+import io.raftlog.partition.TransactionEnd;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.record.RecordBatch;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.WritableByteChannel;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** A partition in memory, with this node as its only replica. Appends are acknowledged at once, unless held back. */
+public final class MemoryPartition implements LocalPartition {
+    private static final int EPOCH = 7;
+
+    private record Stored(RecordBatch batch, long baseOffset) {
+        void copyTo(ByteBuffer target) {
+            target.put(batch.stampedPrefix(baseOffset, EPOCH));
+            target.put(batch.buffer().position(RecordBatch.PREFIX_BYTES));
+        }
+    }
+
+    private final PartitionId id;
+    private final List<Stored> log = new ArrayList<>();
+    private final List<CompletableFuture<Void>> waiting = new ArrayList<>();
+    private final List<Runnable> heldBack = new ArrayList<>();
+    public volatile boolean holdBack;
+    public int leaderId = 1;
+    boolean confirmsLeadership = true;
+    /** How many batches were appended together, each time. */
+    public final List<Integer> appends = new ArrayList<>();
+    /** Transactions that got a marker; the log has none. */
+    public final List<TransactionEnd> ended = new ArrayList<>();
+    /** How often records were read, and how many answers have not been closed. */
+    public final AtomicInteger reads = new AtomicInteger();
+
+    public final AtomicInteger open = new AtomicInteger();
+    long highWatermark;
+    long logStart;
+
+    MemoryPartition(PartitionId id) {
+        this.id = id;
+    }
+
+    @Override
+    public PartitionId id() {
+        return id;
+    }
+
+    @Override
+    public synchronized List<CompletableFuture<AppendResult>> append(List<ByteBuffer> batches) {
+        appends.add(batches.size());
+        return batches.stream().map(this::append).toList();
+    }
+
+    public synchronized CompletableFuture<AppendResult> append(ByteBuffer bytes) {
+        if (leaderId != 1) {
+            return CompletableFuture.completedFuture(new AppendResult.Refused(notLeader()));
+        }
+        RecordBatch batch = RecordBatch.of(bytes);
+        CompletableFuture<AppendResult> answer = new CompletableFuture<>();
+        heldBack.add(() -> {
+            long base = highWatermark;
+            log.add(new Stored(batch, base));
+            highWatermark += batch.offsets();
+            answer.complete(new AppendResult.Appended(base, false, 0, batch.logAppendTime()));
+            List<CompletableFuture<Void>> woken = List.copyOf(waiting);
+            waiting.clear();
+            woken.forEach(one -> one.complete(null));
+        });
+        if (!holdBack) {
+            release();
+        }
+        return answer;
+    }
+
+    @Override
+    public CompletableFuture<AppendResult> append(ByteBuffer batch, long number) {
+        return append(batch);
+    }
+
+    @Override
+    public CompletableFuture<AppendResult> end(TransactionEnd end) {
+        ended.add(end);
+        return CompletableFuture.completedFuture(new AppendResult.Appended(highWatermark, false, logStart));
+    }
+
+    @Override
+    public synchronized CompletableFuture<AppendResult> refuse(ByteBuffer batch, Refusal refusal) {
+        return CompletableFuture.completedFuture(new AppendResult.Refused(leaderId == 1 ? refusal : notLeader()));
+    }
+
+    public synchronized int heldBack() {
+        return heldBack.size();
+    }
+
+    /** Acknowledges the appends that were held back. */
+    public synchronized void release() {
+        List<Runnable> all = List.copyOf(heldBack);
+        heldBack.clear();
+        all.forEach(Runnable::run);
+    }
+
+    @Override
+    public synchronized FetchResult fetch(long offset, int maxBytes, Isolation isolation) {
+        if (leaderId != 1) {
+            return new FetchResult.Refused(notLeader(), highWatermark, 0);
+        }
+        if (offset < 0 || offset > highWatermark) {
+            return new FetchResult.Refused(
+                    Refusal.of(ErrorCode.OFFSET_OUT_OF_RANGE, "offset " + offset), highWatermark, 0);
+        }
+        List<Stored> batches = new ArrayList<>();
+        int bytes = 0;
+        for (Stored stored : log) {
+            int size = stored.batch().sizeInBytes();
+            boolean wanted = stored.baseOffset() + stored.batch().offsets() > offset;
+            if (wanted && (bytes == 0 ? maxBytes > 0 : bytes + size <= maxBytes)) {
+                batches.add(stored);
+                bytes += size;
+            }
+        }
+        ByteBuffer found = ByteBuffer.allocate(bytes);
+        batches.forEach(stored -> stored.copyTo(found));
+        return new FetchResult.Fetched(
+                highWatermark, 0, new Found(StoredBatches.inMemory(found.flip())), highWatermark, List.of());
+    }
+
+    @Override
+    public synchronized CompletableFuture<Void> readable(long offset, Isolation isolation) {
+        CompletableFuture<Void> readable = new CompletableFuture<>();
+        if (highWatermark > offset || leaderId != 1) {
+            readable.complete(null);
+        } else {
+            waiting.add(readable);
+        }
+        return readable;
+    }
+
+    @Override
+    public synchronized CompletableFuture<Void> leadershipChange() {
+        CompletableFuture<Void> news = new CompletableFuture<>();
+        waiting.add(news);
+        return news;
+    }
+
+    public synchronized int waiting() {
+        waiting.removeIf(CompletableFuture::isDone);
+        return waiting.size();
+    }
+
+    public synchronized void loseLeadershipTo(int nodeId) {
+        leaderId = nodeId;
+        List<CompletableFuture<Void>> woken = List.copyOf(waiting);
+        waiting.clear();
+        woken.forEach(one -> one.complete(null));
+    }
+
+    @Override
+    public CompletableFuture<Long> endOffset() {
+        return confirmsLeadership
+                ? CompletableFuture.completedFuture(highWatermark)
+                : CompletableFuture.failedFuture(new IllegalStateException("no majority"));
+    }
+
+    @Override
+    public synchronized CompletableFuture<AppendResult> advanceLogStart(long offset) {
+        if (leaderId != 1) {
+            return CompletableFuture.completedFuture(new AppendResult.Refused(notLeader()));
+        }
+        logStart = Math.max(logStart, offset);
+        return CompletableFuture.completedFuture(new AppendResult.Appended(logStart, false, logStart));
+    }
+
+    @Override
+    public Optional<PartitionReplica.TimedOffset> offsetForTime(long timestampMs) {
+        return log.stream()
+                .filter(stored -> stored.batch().maxTimestamp() >= timestampMs)
+                .findFirst()
+                .map(stored -> new PartitionReplica.TimedOffset(
+                        stored.baseOffset(), stored.batch().maxTimestamp()));
+    }
+
+    @Override
+    public Optional<PartitionReplica.TimedOffset> largestTimestamp() {
+        return log.stream()
+                .max(Comparator.comparing(stored -> stored.batch().maxTimestamp()))
+                .map(stored -> new PartitionReplica.TimedOffset(
+                        stored.baseOffset(), stored.batch().maxTimestamp()));
+    }
+
+    @Override
+    public Optional<EpochEnd> endOf(int epoch, int leaderEpoch) {
+        return epoch > leaderEpoch ? Optional.empty() : Optional.of(new EpochEnd(epoch, highWatermark));
+    }
+
+    @Override
+    public int epochAt(long offset, int leaderEpoch) {
+        return EPOCH;
+    }
+
+    @Override
+    public List<PartitionCheckpoint.Producer> producers() {
+        return List.of();
+    }
+
+    @Override
+    public long lastStableOffset() {
+        return highWatermark;
+    }
+
+    @Override
+    public int leadingEpoch() {
+        return leaderId == 1 ? EPOCH : 0;
+    }
+
+    @Override
+    public Optional<PartitionReplica.Status> status() {
+        return Optional.of(new PartitionReplica.Status(
+                leaderId == 1, leaderId == 1, leaderId, EPOCH, logStart, highWatermark, highWatermark, 0, List.of()));
+    }
+
+    /** Counts what becomes of them. */
+    private final class Found implements StoredBatches {
+        private final StoredBatches batches;
+
+        Found(StoredBatches batches) {
+            this.batches = batches;
+            open.incrementAndGet();
+        }
+
+        @Override
+        public int sizeInBytes() {
+            return batches.sizeInBytes();
+        }
+
+        @Override
+        public ByteBuffer read() throws IOException {
+            reads.incrementAndGet();
+            return batches.read();
+        }
+
+        @Override
+        public void read(ByteBuffer target) throws IOException {
+            reads.incrementAndGet();
+            batches.read(target);
+        }
+
+        @Override
+        public void prefetch() throws IOException {
+            batches.prefetch();
+        }
+
+        @Override
+        public long transferTo(WritableByteChannel target, long from) throws IOException {
+            return batches.transferTo(target, from);
+        }
+
+        @Override
+        public void close() {
+            open.decrementAndGet();
+        }
+    }
+
+    private static Refusal notLeader() {
+        return Refusal.of(ErrorCode.NOT_LEADER, "not the leader");
+    }
+
+    @Override
+    public void allowResumption(long producerId) {}
+}

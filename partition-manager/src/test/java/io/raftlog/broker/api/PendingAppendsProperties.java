@@ -1,0 +1,88 @@
+package io.raftlog.broker.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.partition.AppendResult;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.constraints.Size;
+
+class PendingAppendsProperties {
+    private static final int LOOKS = 4;
+    private static final int OTHER_NODE = 3;
+
+    private enum Step {
+        SEND,
+        LEAD,
+        LOSE_LEADER,
+        FOLLOW,
+        PASS_TIME,
+        RUN_OLDEST_TASK,
+        RUN_NEWEST_TASK,
+        FILL_MEMORY,
+        FREE_MEMORY
+    }
+
+    @Property
+    void noBatchOvertakesAnotherAndNoneWaitsForEver(@ForAll @Size(max = 50) List<Step> steps) {
+        Producer producer = new Producer();
+        steps.forEach(producer::take);
+        for (int look = 0; look <= LOOKS; look++) {
+            producer.node.timePasses();
+            while (!producer.tasks.isEmpty()) {
+                producer.tasks.remove().run();
+            }
+        }
+        producer.take(Step.LEAD);
+        producer.take(Step.SEND);
+
+        assertThat(producer.appended).isSorted();
+        assertThat(producer.answers).allMatch(CompletableFuture::isDone);
+    }
+
+    /** Its node has many threads: they continue in any order with what has waited. */
+    private static final class Producer {
+        final MemoryNode node = new MemoryNode();
+        final MemoryPartition partition = node.host(node.topic("orders", 1).partitionId(0));
+        final Deque<Runnable> tasks = new ArrayDeque<>();
+        final PendingAppends appends =
+                new PendingAppends(node.routing, node.inFlight, Duration.ofMillis(50 * LOOKS), node, tasks::add);
+        final List<Integer> appended = new ArrayList<>();
+        final List<CompletableFuture<AppendResult>> answers = new ArrayList<>();
+
+        private void take(Step step) {
+            switch (step) {
+                case SEND -> send(answers.size());
+                case LEAD -> partition.loseLeadershipTo(MemoryNode.NODE);
+                case LOSE_LEADER -> partition.loseLeadershipTo(0);
+                case FOLLOW -> partition.loseLeadershipTo(OTHER_NODE);
+                case PASS_TIME -> node.timePasses();
+                case RUN_OLDEST_TASK -> run(tasks.pollFirst());
+                case RUN_NEWEST_TASK -> run(tasks.pollLast());
+                case FILL_MEMORY -> node.inFlight.tryTake(MemoryNode.IN_FLIGHT - node.inFlight.taken());
+                case FREE_MEMORY -> node.inFlight.giveBack(node.inFlight.taken());
+            }
+        }
+
+        private void send(int number) {
+            answers.addAll(appends.append(partition, List.of(MemoryNode.batch(10, 7)), (to, batches) -> {
+                if (partition.leaderId == MemoryNode.NODE) {
+                    appended.add(number);
+                }
+                return to.append(batches);
+            }));
+        }
+
+        private static void run(Runnable task) {
+            if (task != null) {
+                task.run();
+            }
+        }
+    }
+}

@@ -1,0 +1,455 @@
+package io.raftlog.broker.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.format.Format;
+import io.raftlog.metadata.MetadataCommand;
+import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.AppendResult;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.record.CompressionCodec;
+import io.raftlog.record.EmptyBatch;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatchBuilder;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class ProduceHandlerTest {
+    private final MemoryNode node = new MemoryNode();
+    private final RegisteredTopic orders = node.topic("orders", 2);
+    private final ProduceHandler patient = node.produce(Duration.ofMillis(150), Optional::empty);
+    private final ProduceHandler handler = node.produce(Duration.ZERO, Optional::empty);
+
+    @Test
+    void aBatchIsAppendedAndItsBytesAreGivenBack() {
+        var first = MemoryNode.given(handle(orders.partitionId(0), MemoryNode.batch(10)));
+        var second = MemoryNode.given(handle(orders.partitionId(0), MemoryNode.batch(10)));
+
+        assertThat(first.baseOffset()).isZero();
+        assertThat(second.baseOffset()).isEqualTo(1);
+        assertThat(node.inFlight.taken()).isZero();
+    }
+
+    @Test
+    void aBatchThatIsBrokenIsRefusedBeforeItIsProposed() {
+        ByteBuffer broken = MemoryNode.batch(10);
+        broken.put(broken.limit() - 1, (byte) ~broken.get(broken.limit() - 1));
+
+        Refusal refusal = MemoryNode.refusal(handle(orders.partitionId(0), broken));
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT_BATCH);
+        assertThat(node.host(orders.partitionId(0)).highWatermark).isZero();
+    }
+
+    @Test
+    void theTopicsOwnLimitHolds() {
+        node.apply(
+                new MetadataCommand.AlterTopic(orders.id(), Map.of("max.message.bytes", "2048"), Set.of(), 0, false));
+
+        Refusal refusal = MemoryNode.refusal(handle(orders.partitionId(0), MemoryNode.batch(4096)));
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.RECORD_TOO_LARGE);
+        assertThat(refusal.message()).contains("2048");
+        assertThat(refusal.hint()).contains("raise max.message.bytes", RecordBatch.MAX_BYTES + " at most");
+    }
+
+    @Test
+    void aTopicWithLogAppendTimeGivesItsRecordsTheTimeOfTheirAppend() {
+        node.apply(new MetadataCommand.AlterTopic(
+                orders.id(), Map.of("message.timestamp.type", "LogAppendTime"), Set.of(), 0, false));
+
+        AppendResult.Appended appended =
+                MemoryNode.given(handle(orders.partitionId(0), dated(CompressionCodec.GZIP, 0, Long.MAX_VALUE)));
+
+        long now = node.now.toEpochMilli();
+        assertThat(node.host(orders.partitionId(0)).largestTimestamp())
+                .hasValueSatisfying(largest -> assertThat(largest.timestamp()).isEqualTo(now));
+        assertThat(appended.logAppendTime()).isEqualTo(now);
+        assertThat(node.inFlight.taken()).isZero();
+    }
+
+    @Test
+    void copiesKeepTheirTimestampsAndTakeTheOffsetsThatTheyHad() {
+        node.apply(new MetadataCommand.AlterTopic(
+                orders.id(), Map.of("message.timestamp.type", "LogAppendTime"), Set.of(), 0, false));
+        ByteBuffer gap = EmptyBatch.spanning(0, 1_000_000, 0);
+        // An older node would take it for damaged.
+        assertThat(handler.copy(orders.partitionId(0), List.of(gap)).join())
+                .isInstanceOfSatisfying(
+                        Answer.Refused.class,
+                        refused -> assertThat(refused.refusal().code()).isEqualTo(ErrorCode.LEVEL_TOO_LOW));
+        node.apply(new MetadataCommand.RaiseLevel(
+                Format.NEWEST_LEVEL, node.images.latest().nodes().keySet()));
+
+        var answer = handler.copy(orders.partitionId(0), List.of(gap, dated(CompressionCodec.GZIP, 0, 1)))
+                .join();
+
+        assertThat(answer).isEqualTo(Answer.of(1_000_002L));
+        assertThat(node.host(orders.partitionId(0)).largestTimestamp())
+                .hasValueSatisfying(largest -> assertThat(largest.timestamp()).isEqualTo(1));
+        assertThat(node.inFlight.taken()).isZero();
+    }
+
+    @Test
+    void aRequestWithTooManyCopiesOrNoneIsRefused() {
+        for (int count : new int[] {0, 1001}) {
+            var answer = handler.copy(orders.partitionId(0), Collections.nCopies(count, MemoryNode.batch(10)))
+                    .join();
+
+            assertThat(answer)
+                    .isInstanceOfSatisfying(
+                            Answer.Refused.class,
+                            refused -> assertThat(refused.refusal().message())
+                                    .isEqualTo(count + " batches in one request, not 1 to 1000"));
+        }
+    }
+
+    @Test
+    void aTimestampFurtherAheadThanTheTopicAllowsIsRefused() {
+        long now = node.now.toEpochMilli();
+        long hour = Duration.ofHours(1).toMillis();
+        assertThat(MemoryNode.given(handle(orders.partitionId(0), dated(CompressionCodec.NONE, now + hour))))
+                .isNotNull();
+
+        Refusal refusal =
+                MemoryNode.refusal(handle(orders.partitionId(0), dated(CompressionCodec.GZIP, now, now + hour + 1)));
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.INVALID_TIMESTAMP);
+        assertThat(refusal.message()).contains("\"orders\"", "2026-01-01T01:00:00.001Z", "3600000 ms after");
+        assertThat(refusal.hint()).contains("topic alter orders --set message.timestamp.after.max.ms=");
+        assertThat(node.inFlight.taken()).isZero();
+        node.apply(new MetadataCommand.AlterTopic(
+                orders.id(), Map.of("message.timestamp.after.max.ms", "" + Long.MAX_VALUE), Set.of(), 0, false));
+        assertThat(MemoryNode.given(handle(orders.partitionId(0), dated(CompressionCodec.NONE, Long.MAX_VALUE))))
+                .isNotNull();
+    }
+
+    @Test
+    void anOldTimestampIsRefusedWhereTheTopicSaysSo() {
+        long now = node.now.toEpochMilli();
+        assertThat(MemoryNode.given(handle(orders.partitionId(0), dated(CompressionCodec.NONE, 0))))
+                .isNotNull();
+        node.apply(new MetadataCommand.AlterTopic(
+                orders.id(), Map.of("message.timestamp.before.max.ms", "1000"), Set.of(), 0, false));
+
+        for (CompressionCodec codec : CompressionCodec.values()) {
+            assertThat(MemoryNode.given(handle(orders.partitionId(0), dated(codec, now, now - 1000, -1))))
+                    .isNotNull();
+            assertThat(MemoryNode.refusal(handle(orders.partitionId(0), dated(codec, now, now - 1001)))
+                            .code())
+                    .isEqualTo(ErrorCode.INVALID_TIMESTAMP);
+        }
+    }
+
+    private static ByteBuffer dated(CompressionCodec codec, long... timestamps) {
+        RecordBatchBuilder builder = new RecordBatchBuilder(codec, 10_000);
+        for (long timestamp : timestamps) {
+            builder.tryAppend(timestamp, null, ByteBuffer.allocate(10), List.of());
+        }
+        return builder.build(-1, (short) -1, -1);
+    }
+
+    @Test
+    void aRecordWithoutAKeyIsRefusedWhereTheTopicIsCompacted() {
+        ByteBuffer withoutKey = MemoryNode.batch(100);
+        assertThat(MemoryNode.given(handle(orders.partitionId(0), withoutKey))).isNotNull();
+        node.apply(new MetadataCommand.AlterTopic(
+                orders.id(), Map.of("cleanup.policy", "compact,delete"), Set.of(), 0, false));
+
+        Refusal refusal = MemoryNode.refusal(handle(orders.partitionId(0), withoutKey));
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.INVALID_RECORD);
+        for (CompressionCodec codec : CompressionCodec.values()) {
+            assertThat(MemoryNode.given(handle(orders.partitionId(0), keyed(codec, "k", "k"))))
+                    .isNotNull();
+            assertThat(MemoryNode.refusal(handle(orders.partitionId(0), keyed(codec, "k", null)))
+                            .message())
+                    .contains("record 1 of 2");
+        }
+    }
+
+    private static ByteBuffer keyed(CompressionCodec codec, @Nullable String... keys) {
+        RecordBatchBuilder builder = new RecordBatchBuilder(codec, 10_000);
+        for (String key : keys) {
+            ByteBuffer bytes = key == null ? null : UTF_8.encode(key);
+            builder.tryAppend(1, bytes, ByteBuffer.allocate(500), List.of());
+        }
+        return builder.build(-1, (short) -1, -1);
+    }
+
+    @Test
+    void beyondTheNodesBudgetBatchesAreRefusedUntilOthersAreAnswered() {
+        MemoryPartition partition = node.host(orders.partitionId(0));
+        partition.holdBack = true;
+        CompletableFuture<Answer<AppendResult.Appended>> held =
+                handle(orders.partitionId(0), MemoryNode.batch(600_000));
+
+        Refusal busy = MemoryNode.refusal(handle(orders.partitionId(1), MemoryNode.batch(600_000)));
+        partition.release();
+
+        assertThat(busy.code()).isEqualTo(ErrorCode.BUSY);
+        assertThat(MemoryNode.given(held).baseOffset()).isZero();
+        assertThat(MemoryNode.given(handle(orders.partitionId(1), MemoryNode.batch(600_000))))
+                .isNotNull();
+    }
+
+    @Test
+    void oneSlowPartitionDoesNotTakeTheWholeNodesBudget() {
+        InFlightLimit limit = new InFlightLimit(64 << 20);
+        assertThat(limit.tryAcquire(orders.partitionId(0), 16 << 20)).isEmpty();
+
+        assertThat(limit.tryAcquire(orders.partitionId(0), 1).map(Refusal::code))
+                .hasValue(ErrorCode.BUSY);
+        assertThat(limit.tryAcquire(orders.partitionId(1), 1)).isEmpty();
+        limit.release(orders.partitionId(0), 16 << 20);
+        assertThat(limit.tryAcquire(orders.partitionId(0), 1)).isEmpty();
+    }
+
+    @Test
+    void aBatchThatWaitsToBeValidatedDoesNotOvertakeARefusedOne() {
+        PartitionId id = orders.partitionId(0);
+        var order = new AppendOrder();
+        List<Runnable> waiting = new ArrayList<>();
+        node.codecs = waiting::add;
+        node.host(id).loseLeadershipTo(3);
+        var refused = handler.handle(id, List.of(MemoryNode.batch(10)), order).get(0);
+        var later = handler.handle(id, List.of(keyed(CompressionCodec.GZIP, "k")), order)
+                .get(0);
+        order.refusalSent(id);
+        node.host(id).loseLeadershipTo(MemoryNode.NODE);
+
+        for (int i = 0; i < 100; i++) {
+            order.tick(true);
+        }
+        waiting.forEach(Runnable::run);
+
+        assertThat(MemoryNode.refusal(refused).code()).isEqualTo(ErrorCode.NOT_LEADER);
+        assertThat(MemoryNode.refusal(later).code()).isEqualTo(ErrorCode.NOT_LEADER);
+    }
+
+    @Test
+    void theRetryOfAnIdempotentProducerIsTakenAtOnce() {
+        PartitionId id = orders.partitionId(0);
+        var order = new AppendOrder();
+        node.host(id).loseLeadershipTo(3);
+        MemoryNode.refused(
+                handler.handle(id, List.of(MemoryNode.batch(10, 7)), order).get(0));
+        node.host(id).loseLeadershipTo(MemoryNode.NODE);
+
+        var retry = handler.handle(id, List.of(MemoryNode.batch(10, 7)), order).get(0);
+
+        assertThat(MemoryNode.given(retry).baseOffset()).isZero();
+    }
+
+    @Test
+    void aFenceDoesNotExpireBeforeItsRefusalIsSent() {
+        PartitionId id = orders.partitionId(0);
+        var order = new AppendOrder();
+        node.host(id).loseLeadershipTo(3);
+        MemoryNode.refused(
+                handler.handle(id, List.of(MemoryNode.batch(10)), order).get(0));
+
+        for (int i = 0; i < 1_000; i++) {
+            order.tick(true);
+        }
+
+        assertThat(order.hasFences()).isTrue();
+    }
+
+    @Test
+    void aFollowerSaysWhereTheLeaderIs() {
+        node.host(orders.partitionId(0)).loseLeadershipTo(3);
+
+        var refused = MemoryNode.refused(handle(orders.partitionId(0), MemoryNode.batch(10)));
+
+        assertThat(refused.refusal().code()).isEqualTo(ErrorCode.NOT_LEADER);
+        assertThat(refused.leader()).hasValueSatisfying(leader -> {
+            assertThat(leader.nodeId()).isEqualTo(3);
+            assertThat(leader.address().port()).isEqualTo(9403);
+            assertThat(leader.leaderEpoch()).isEqualTo(7);
+        });
+    }
+
+    @Test
+    void aFullLeaderTakesNothingAndAFullFollowerSendsToTheLeader() {
+        Refusal full = Refusal.of(ErrorCode.STORAGE_FULL, "too little space");
+        ProduceHandler onFullDisk = node.produce(Duration.ZERO, () -> Optional.of(full));
+        node.host(orders.partitionId(1)).loseLeadershipTo(3);
+
+        Refusal leader = MemoryNode.refusal(onFullDisk
+                .handle(orders.partitionId(0), List.of(MemoryNode.batch(10)))
+                .get(0));
+        Refusal follower = MemoryNode.refusal(onFullDisk
+                .handle(orders.partitionId(1), List.of(MemoryNode.batch(10)))
+                .get(0));
+
+        assertThat(leader).isEqualTo(full);
+        assertThat(node.host(orders.partitionId(0)).highWatermark).isZero();
+        assertThat(follower.code()).isEqualTo(ErrorCode.NOT_LEADER);
+    }
+
+    @Test
+    void clientsAreNotRedirectedToASuspectedLeader() {
+        node.host(orders.partitionId(0)).loseLeadershipTo(3);
+        node.suspected.add(3);
+
+        var refused = MemoryNode.refused(handle(orders.partitionId(0), MemoryNode.batch(10)));
+
+        assertThat(refused.refusal().code()).isEqualTo(ErrorCode.NOT_LEADER);
+        assertThat(refused.leader()).isEmpty();
+    }
+
+    @Test
+    void batchesThatArriveWithoutALeaderAreAppendedOnceThisReplicaLeads() {
+        node.host(orders.partitionId(0)).loseLeadershipTo(0);
+
+        var answers = patient.handle(orders.partitionId(0), List.of(sequenced(10), sequenced(10)));
+        assertThat(answers).noneMatch(CompletableFuture::isDone);
+        node.host(orders.partitionId(0)).loseLeadershipTo(MemoryNode.NODE);
+
+        assertThat(answers.get(0).join()).isInstanceOf(Answer.Given.class);
+        assertThat(MemoryNode.given(answers.get(1)).baseOffset()).isEqualTo(1);
+        assertThat(node.inFlight.taken()).isZero();
+    }
+
+    @Test
+    void batchesThatWaitForALeaderAreRedirectedToTheNewOne() {
+        node.host(orders.partitionId(0)).loseLeadershipTo(0);
+
+        var answer =
+                patient.handle(orders.partitionId(0), List.of(sequenced(10))).get(0);
+        node.host(orders.partitionId(0)).loseLeadershipTo(3);
+        answer.join();
+
+        assertThat(MemoryNode.refused(answer).leader())
+                .hasValueSatisfying(leader -> assertThat(leader.nodeId()).isEqualTo(3));
+    }
+
+    @Test
+    void theWaitForALeaderIsBounded() {
+        node.host(orders.partitionId(0)).loseLeadershipTo(3);
+        node.suspected.add(3);
+
+        var answer =
+                patient.handle(orders.partitionId(0), List.of(sequenced(10))).get(0);
+        for (int i = 0; i < 3; i++) {
+            assertThat(answer).isNotDone();
+            node.timePasses();
+        }
+
+        assertThat(MemoryNode.refusal(answer).code()).isEqualTo(ErrorCode.NOT_LEADER);
+        assertThat(node.host(orders.partitionId(0)).waiting()).isZero();
+        var next = patient.handle(orders.partitionId(0), List.of(sequenced(10))).get(0);
+        assertThat(MemoryNode.refusal(next).code())
+                .as("who gives up now must know that nothing happened")
+                .isEqualTo(ErrorCode.NOT_LEADER);
+        node.timePasses();
+        assertThat(patient.handle(orders.partitionId(0), List.of(sequenced(10))).get(0))
+                .isNotDone();
+    }
+
+    @Test
+    void whatHasNoSequenceCouldBeAppendedTwiceAndDoesNotWait() {
+        node.host(orders.partitionId(0)).loseLeadershipTo(0);
+
+        var answer = patient.handle(orders.partitionId(0), List.of(MemoryNode.batch(10)))
+                .get(0);
+
+        assertThat(MemoryNode.refusal(answer).code()).isEqualTo(ErrorCode.NOT_LEADER);
+    }
+
+    private static ByteBuffer sequenced(int valueBytes) {
+        return MemoryNode.batch(valueBytes, 7);
+    }
+
+    @Test
+    void batchesThatWaitForALeaderDoNotBlockOtherPartitions() {
+        node.host(orders.partitionId(0)).loseLeadershipTo(0);
+
+        var first = patient.handle(orders.partitionId(0), List.of(sequenced(600_000)))
+                .get(0);
+
+        assertThat(MemoryNode.refusal(first).code()).isEqualTo(ErrorCode.NOT_LEADER);
+    }
+
+    @Test
+    void whatFindsNoRoomBehindWaitingBatchesIsRefusedAtOnce() {
+        node.host(orders.partitionId(0)).loseLeadershipTo(0);
+
+        var small =
+                patient.handle(orders.partitionId(0), List.of(sequenced(10))).get(0);
+        var large = patient.handle(orders.partitionId(0), List.of(sequenced(600_000)))
+                .get(0);
+        assertThat(MemoryNode.refusal(large).code()).isEqualTo(ErrorCode.NOT_LEADER);
+        node.host(orders.partitionId(0)).loseLeadershipTo(MemoryNode.NODE);
+
+        assertThat(MemoryNode.given(small).baseOffset()).isZero();
+    }
+
+    @Test
+    void aPartitionHostedElsewhereIsRefusedAsNotHere() {
+        node.partitions.remove(orders.partitionId(0));
+
+        assertThat(MemoryNode.refusal(handle(orders.partitionId(0), MemoryNode.batch(10)))
+                        .code())
+                .isEqualTo(ErrorCode.REPLICA_NOT_HERE);
+        assertThat(node.proposed).isEmpty();
+    }
+
+    @Test
+    void whatThisNodeHasNotHeardOfIsUnknownOnlyOnceTheMetadataGroupWasAsked() {
+        PartitionId noSuchPartition = orders.partitionId(2);
+        PartitionId noSuchTopic = new PartitionId(PartitionId.toTopicId(new UUID(5, 0)), 0);
+
+        Refusal partition = MemoryNode.refusal(handle(noSuchPartition, MemoryNode.batch(10)));
+        node.timePasses();
+        Refusal topic = MemoryNode.refusal(handle(noSuchTopic, MemoryNode.batch(10)));
+
+        assertThat(partition.code()).isEqualTo(ErrorCode.UNKNOWN_PARTITION);
+        assertThat(partition.message())
+                .contains("\"orders\"")
+                .contains("0 to 1")
+                .contains("2");
+        assertThat(topic.code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC);
+        assertThat(node.proposed).containsOnly(new MetadataCommand.Barrier()).hasSize(2);
+    }
+
+    @Test
+    void aStoppingNodeTakesNothing() {
+        node.gate.stop();
+
+        assertThat(MemoryNode.refusal(handle(orders.partitionId(0), MemoryNode.batch(10)))
+                        .code())
+                .isEqualTo(ErrorCode.NOT_READY);
+    }
+
+    @Test
+    void ofBatchesThatComeTogetherABrokenOneIsRefusedAloneAndTheOthersEnterInOrder() {
+        ByteBuffer broken = MemoryNode.batch(10);
+        broken.put(broken.limit() - 1, (byte) (broken.get(broken.limit() - 1) ^ 1));
+
+        var answers =
+                handler.handle(orders.partitionId(0), List.of(MemoryNode.batch(10), broken, MemoryNode.batch(10)));
+
+        assertThat(MemoryNode.given(answers.get(0)).baseOffset()).isZero();
+        assertThat(MemoryNode.refusal(answers.get(1)).code()).isEqualTo(ErrorCode.CORRUPT_BATCH);
+        assertThat(MemoryNode.given(answers.get(2)).baseOffset()).isEqualTo(1);
+    }
+
+    private CompletableFuture<Answer<AppendResult.Appended>> handle(PartitionId id, ByteBuffer batch) {
+        return handler.handle(id, List.of(batch)).get(0);
+    }
+}

@@ -1,0 +1,46 @@
+package io.raftlog.broker.cluster.liveness;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.broker.cluster.liveness.PreVoteResponse.PreVote;
+import io.raftlog.raft.EntryPosition;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class FailoverElectionTest {
+    private static final LivenessSettings SETTINGS =
+            new LivenessSettings(Duration.ofMillis(100), Duration.ofMillis(600));
+    private static final int DEAD = 1;
+
+    /**
+     * Elections in many groups slow each other down. A second attempt that is too early would replace a leader that was
+     * just elected.
+     */
+    @Test
+    void aCandidateInManyGroupsWaitsLongerBeforeItTriesAgain() {
+        assertThat(triesAgainAfter(1, 500)).isEqualTo(1);
+        assertThat(triesAgainAfter(34, 500)).isZero();
+        assertThat(triesAgainAfter(34, 1_000)).isEqualTo(34);
+    }
+
+    /** In how many groups it is a candidate again so long after its first attempt, if no leader was elected. */
+    private static int triesAgainAfter(int groups, long ms) {
+        List<ElectableReplica> replicas = IntStream.range(0, groups)
+                .mapToObj(group -> new ElectableReplica(
+                        new UUID(7, group), DEAD, Set.of(DEAD, 2, 3), new EntryPosition(4, 9), false))
+                .toList();
+        var succession = new FailoverElection(2, DEAD, SETTINGS);
+        succession.observe(replicas, 0);
+        var leave = new PreVoteResponse(false, Collections.nCopies(groups, PreVote.GRANTED));
+        assertThat(succession.receivePreVotes(succession.preVotesToRequest(50), Map.of(3, leave), 50))
+                .hasSize(groups);
+
+        return succession.preVotesToRequest(50 + ms).size();
+    }
+}

@@ -1,0 +1,262 @@
+package io.raftlog.broker.cluster.liveness;
+
+import io.raftlog.raft.EntryPosition;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+
+/**
+ * Nodes with real failure detectors; everything else is simulated: time passes in ticks, messages take a random number
+ * of them or are lost, and an election compares logs.
+ */
+final class SimulatedCluster {
+    static final LivenessSettings SETTINGS = new LivenessSettings(Duration.ofMillis(100), Duration.ofMillis(600));
+    static final int TICK_MS = 25;
+
+    /** A node started an election. */
+    record Election(UUID group, int node, long atMs) {}
+
+    private final class Member {
+        private final FailureDetector detector;
+        private final PauseAwareClock clock = new PauseAwareClock(LivenessSettings.TICK.multipliedBy(2), 0);
+        private final long incarnation = random.nextLong(1, Long.MAX_VALUE);
+        /** The last entry of each group's log. */
+        private final Map<UUID, EntryPosition> logs = new HashMap<>();
+
+        private long pausedUntilMs;
+        private long answerDelayMs;
+        private boolean dead;
+
+        Member(int node) {
+            this.detector = new FailureDetector(node, SETTINGS);
+        }
+
+        boolean isPaused() {
+            return pausedUntilMs > nowMs;
+        }
+    }
+
+    final List<Election> elections = new ArrayList<>();
+    /** 0 for a group that lost its leader in an election without a winner. */
+    final Map<UUID, Integer> leaders = new TreeMap<>();
+
+    private final Map<Integer, Member> members = new TreeMap<>();
+    private final Map<UUID, Integer> electionCounts = new HashMap<>();
+    /** Pairs of nodes that cannot reach each other. */
+    private final Set<Set<Integer>> cuts = new HashSet<>();
+
+    private final RandomGenerator random;
+    private final int maxDelayTicks;
+    private int electionsInVain;
+    private final Map<List<Integer>, Long> streamBusyUntilMs = new HashMap<>();
+    private final TreeMap<Long, List<Runnable>> inFlight = new TreeMap<>();
+    private long nowMs;
+
+    SimulatedCluster(int nodes, RandomGenerator random, int maxDelayTicks) {
+        this.random = random;
+        this.maxDelayTicks = maxDelayTicks;
+        for (int node = 1; node <= nodes; node++) {
+            members.put(node, new Member(node));
+        }
+        members.values().forEach(member -> member.detector.monitor(members.keySet(), 0));
+    }
+
+    long nowMs() {
+        return nowMs;
+    }
+
+    EntryPosition last(int node, UUID group) {
+        return Objects.requireNonNull(member(node).logs.get(group));
+    }
+
+    /** A group with a replica on every node; their logs may differ in length. */
+    void group(UUID group, int leader, Map<Integer, EntryPosition> ends) {
+        leaders.put(group, leader);
+        ends.forEach((node, end) -> member(node).logs.put(group, end));
+    }
+
+    void kill(int node) {
+        member(node).dead = true;
+        members.forEach((other, member) -> {
+            if (!isCut(node, other)) {
+                onStream(node, other, () -> member.detector.broken(node, "reset", member.clock.nowMs()));
+                onStream(node, other, () -> member.detector.refused(node, "nothing listens", member.clock.nowMs()));
+            }
+        });
+    }
+
+    /** The node sends nothing and handles nothing for so long; messages to it wait. */
+    void pause(int node, long forMs) {
+        member(node).pausedUntilMs = nowMs + forMs;
+    }
+
+    /** The node's heartbeats are in time, but its answers to pre-vote requests take so much longer. */
+    void delayAnswers(int node, long delayMs) {
+        member(node).answerDelayMs = delayMs;
+    }
+
+    /** The next so many elections of each group have no winner. */
+    void electInVain(int times) {
+        electionsInVain = times;
+    }
+
+    void cut(int one, int other) {
+        cuts.add(Set.of(one, other));
+    }
+
+    void breakConnection(int from, int to) {
+        member(to).detector.broken(from, "reset", member(to).clock.nowMs());
+    }
+
+    void runFor(long ms) {
+        for (long end = nowMs + ms; nowMs < end; nowMs += TICK_MS) {
+            while (!inFlight.isEmpty() && inFlight.firstKey() <= nowMs) {
+                inFlight.pollFirstEntry().getValue().forEach(Runnable::run);
+            }
+            members.forEach((node, member) -> {
+                if (!member.dead && !member.isPaused()) {
+                    tick(node, member);
+                }
+            });
+        }
+    }
+
+    List<PeerHealth> peers(int node) {
+        return member(node).detector.peerHealth(member(node).clock.nowMs());
+    }
+
+    Set<Integer> candidates() {
+        return elections.stream().map(Election::node).collect(Collectors.toSet());
+    }
+
+    private void tick(int node, Member member) {
+        long attentive = member.clock.tick(nowMs * 1_000_000);
+        if (nowMs % SETTINGS.heartbeatInterval().toMillis() == 0) {
+            members.forEach((other, watcher) -> {
+                if (other != node && !isCut(node, other)) {
+                    onStream(node, other, () -> watcher.detector.beat(node, member.incarnation, watcher.clock.nowMs()));
+                }
+            });
+        }
+        for (FailureDetector.PendingPreVote ask : member.detector.tick(() -> replicas(member), attentive)) {
+            new Asked(node, ask).begin();
+        }
+    }
+
+    private List<ElectableReplica> replicas(Member member) {
+        return member.logs.entrySet().stream()
+                .map(log -> new ElectableReplica(
+                        log.getKey(), leaders.getOrDefault(log.getKey(), 0), members.keySet(), log.getValue(), false))
+                .toList();
+    }
+
+    /** One request to several nodes. It ends once all have answered, or at the timeout. */
+    private final class Asked {
+        private final int node;
+        private final FailureDetector.PendingPreVote ask;
+        private final Map<Integer, PreVoteResponse> opinions = new HashMap<>();
+        private boolean concluded;
+
+        Asked(int node, FailureDetector.PendingPreVote ask) {
+            this.node = node;
+            this.ask = ask;
+        }
+
+        void begin() {
+            for (int other : ask.nodes()) {
+                if (!isCut(node, other)) {
+                    later(() -> deliver(other, () -> answer(other, member(other))));
+                }
+            }
+            // After answers with the same delay: only those of slower networks are lost.
+            inFlight.computeIfAbsent(nowMs + ask.timeout().toMillis() + 1, at -> new ArrayList<>())
+                    .add(this::conclude);
+        }
+
+        private void answer(int other, Member asked) {
+            PreVoteResponse opinion = asked.detector.answerPreVote(ask.request(), replicas(asked), asked.clock.nowMs());
+            later(asked.answerDelayMs, () -> {
+                opinions.put(other, opinion);
+                if (opinions.keySet().equals(ask.nodes())) {
+                    conclude();
+                }
+            });
+        }
+
+        private void conclude() {
+            Member member = member(node);
+            if (!concluded && !member.dead) {
+                concluded = true;
+                for (UUID group : member.detector.receivePreVotes(ask.request(), opinions, member.clock.nowMs())) {
+                    elections.add(new Election(group, node, nowMs));
+                    later(() -> elect(node, group));
+                }
+            }
+        }
+    }
+
+    /** As in Raft: nodes that run vote for the candidate unless their log is longer. */
+    private void elect(int node, UUID group) {
+        if (electionCounts.merge(group, 1, Integer::sum) <= electionsInVain) {
+            leaders.put(group, 0);
+            return;
+        }
+        long votes = members.entrySet().stream()
+                .filter(voter -> !voter.getValue().dead && !voter.getValue().isPaused())
+                .filter(voter -> !isCut(voter.getKey(), node))
+                .filter(voter ->
+                        last(voter.getKey(), group).index() <= last(node, group).index())
+                .count();
+        if (!member(node).dead && 2 * votes > members.size()) {
+            leaders.put(group, node);
+        }
+    }
+
+    private void later(Runnable message) {
+        later(0, message);
+    }
+
+    private void later(long extraDelayMs, Runnable message) {
+        inFlight.computeIfAbsent(nowMs + delayMs() + extraDelayMs, at -> new ArrayList<>())
+                .add(message);
+    }
+
+    private long delayMs() {
+        return random.nextLong(1, maxDelayTicks + 2) * TICK_MS;
+    }
+
+    /** Messages on a heartbeat stream stay in order, its end included. */
+    private void onStream(int from, int to, Runnable message) {
+        long at = Math.max(nowMs + delayMs(), streamBusyUntilMs.getOrDefault(List.of(from, to), 0L));
+        streamBusyUntilMs.put(List.of(from, to), at);
+        inFlight.computeIfAbsent(at, time -> new ArrayList<>()).add(() -> deliver(to, message));
+    }
+
+    /** Messages to a paused node wait in its socket. */
+    private void deliver(int node, Runnable message) {
+        Member member = member(node);
+        if (member.isPaused()) {
+            inFlight.computeIfAbsent(member.pausedUntilMs, at -> new ArrayList<>())
+                    .add(message);
+        } else if (!member.dead) {
+            message.run();
+        }
+    }
+
+    private boolean isCut(int one, int other) {
+        return one != other && cuts.contains(Set.of(one, other));
+    }
+
+    private Member member(int node) {
+        return Objects.requireNonNull(members.get(node));
+    }
+}

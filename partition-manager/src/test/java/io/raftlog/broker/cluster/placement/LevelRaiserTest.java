@@ -1,0 +1,58 @@
+package io.raftlog.broker.cluster.placement;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.broker.MemoryMetadata;
+import io.raftlog.broker.api.NodeLevels;
+import io.raftlog.metadata.MetadataCommand.RaiseLevel;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class LevelRaiserTest {
+    private static final long DAY = LevelRaiser.AFTER.toNanos();
+    private static final RaiseLevel TO_2 = new RaiseLevel(2, Set.of(1, 2, 3));
+
+    private final MemoryMetadata metadata = new MemoryMetadata(3);
+    private final Map<Integer, Integer> newest = new HashMap<>(Map.of(1, 2, 2, 2, 3, 2));
+    private final LevelRaiser raiser = new LevelRaiser(new NodeLevels(node -> newest.getOrDefault(node, 0)));
+
+    @Test
+    void theLevelRisesADayAfterEveryNodeCanDoTheNextOne() {
+        newest.put(3, 1);
+        assertThat(raiser.look(metadata.image(), true, 0)).isEmpty();
+        assertThat(raiser.look(metadata.image(), true, 2 * DAY)).isEmpty();
+
+        newest.put(3, 2);
+        assertThat(raiser.look(metadata.image(), true, 3 * DAY)).isEmpty();
+        assertThat(raiser.look(metadata.image(), true, 4 * DAY - 1)).isEmpty();
+        assertThat(raiser.look(metadata.image(), true, 4 * DAY)).contains(TO_2);
+    }
+
+    @Test
+    void theDayBeginsAnewWhenANodeGoesBackOrIsNotHeard() {
+        raiser.look(metadata.image(), true, 0);
+        newest.remove(2);
+        raiser.look(metadata.image(), true, DAY - 1);
+        newest.put(2, 2);
+
+        assertThat(raiser.look(metadata.image(), true, DAY)).isEmpty();
+        assertThat(raiser.look(metadata.image(), true, 2 * DAY)).contains(TO_2);
+    }
+
+    @Test
+    void onlyTheLeaderRaisesIt() {
+        raiser.look(metadata.image(), false, 0);
+
+        assertThat(raiser.look(metadata.image(), false, DAY)).isEmpty();
+    }
+
+    @Test
+    void aRaisedClusterIsNotRaisedAgain() {
+        metadata.apply(TO_2);
+        raiser.look(metadata.image(), true, 0);
+
+        assertThat(raiser.look(metadata.image(), true, DAY)).isEmpty();
+    }
+}

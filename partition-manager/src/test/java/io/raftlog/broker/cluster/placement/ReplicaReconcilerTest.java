@@ -1,0 +1,339 @@
+package io.raftlog.broker.cluster.placement;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.broker.MemoryMetadata;
+import io.raftlog.broker.cluster.leadership.MemoryGroups;
+import io.raftlog.broker.storage.LocalReplicas;
+import io.raftlog.broker.storage.NewReplicas;
+import io.raftlog.common.FileTree;
+import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.metadata.MembershipCommand;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.Reassignment;
+import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.model.PartitionId;
+import io.raftlog.raft.RaftGroupStatus;
+import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.ReplicaHistory;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ReplicaReconcilerTest {
+    private static final UUID METADATA = new UUID(4, 2);
+
+    private final MemoryMetadata metadata = new MemoryMetadata(4);
+    private final MemoryGroups groups = new MemoryGroups();
+    private final Files files = new Files();
+    private final List<MembershipCommand> reports = new ArrayList<>();
+
+    @TempDir
+    private Path folder;
+
+    private ReplicaReconciler reconciler;
+
+    @BeforeEach
+    void start() {
+        reconciler = new ReplicaReconciler(
+                1,
+                METADATA,
+                metadata::image,
+                groups,
+                files,
+                new NewReplicas(new LocalDisk(), folder.resolve("new")),
+                reports::add);
+    }
+
+    private static final class Files implements LocalReplicas {
+        private final List<PartitionId> serving = new ArrayList<>();
+        private final Set<PartitionId> onDisk = new HashSet<>();
+        private final List<PartitionId> discarded = new ArrayList<>();
+
+        @Override
+        public Set<PartitionId> onDisk() {
+            return Set.copyOf(onDisk);
+        }
+
+        @Override
+        public void serve(PartitionId id) {
+            onDisk.add(id);
+            serving.add(id);
+        }
+
+        @Override
+        public void retire(PartitionId id) {
+            serving.remove(id);
+        }
+
+        @Override
+        public void discard(PartitionId id) {
+            onDisk.remove(id);
+            discarded.add(id);
+        }
+    }
+
+    @Test
+    void theGroupsOfThisNodeAreOpenedWithTheirMembersAndNoOthers() {
+        RegisteredTopic orders = metadata.create("orders", 4, 1);
+
+        boolean settled = reconciler.reconcile(metadata.image());
+
+        assertThat(settled).isTrue();
+        assertThat(groups.members).containsOnlyKeys(orders.partitionId(0).asUuid());
+        assertThat(groups.members.get(orders.partitionId(0).asUuid()))
+                .containsExactly(new RaftMember(1, new NodeAddress("127.0.0.1", 9501)));
+        assertThat(files.serving).containsExactly(orders.partitionId(0));
+    }
+
+    @Test
+    void theGroupsOfADeletedTopicAreClosedAndTheirFilesDeleted() {
+        RegisteredTopic orders = metadata.create("orders", 1, 1);
+        reconciler.reconcile(metadata.image());
+        metadata.delete("orders");
+
+        reconciler.reconcile(metadata.image());
+
+        assertThat(groups.members).isEmpty();
+        assertThat(files.serving).isEmpty();
+        assertThat(files.discarded).containsExactly(orders.partitionId(0));
+    }
+
+    @Test
+    void aNewTopicDoesNotWaitUntilAllOfAnOldOneIsDeleted() {
+        metadata.create("old", 100, 1);
+        reconciler.reconcile(metadata.image());
+        int held = groups.members.size();
+        metadata.delete("old");
+        groups.onRemoval = () -> {
+            groups.onRemoval = () -> {};
+            metadata.create("new", 4, 1);
+        };
+
+        reconciler.reconcile(metadata.image());
+        assertThat(groups.members).hasSize(held - 1);
+
+        reconciler.reconcile(metadata.image());
+        assertThat(groups.members.keySet())
+                .singleElement()
+                .extracting(group -> PartitionId.fromUuid(group).topicId())
+                .isEqualTo(metadata.image().topic("new").orElseThrow().id());
+    }
+
+    @Test
+    void whatMustStayKeepsNothingFromGoingHoweverOftenTheMetadataChange() throws Exception {
+        RegisteredTopic old = metadata.create("old", 4, 1);
+        reconciler.reconcile(metadata.image());
+        for (int i = 0; i < 20; i++) {
+            UUID topic = UUID.nameUUIDFromBytes(new byte[] {(byte) i});
+            UUID stranger = new PartitionId(PartitionId.toTopicId(topic), 0).asUuid();
+            groups.add(stranger, List.of(), ReplicaHistory.UNKNOWN);
+        }
+        metadata.delete("old");
+        MetadataImage before = metadata.image();
+        metadata.create("new", 1, 1);
+
+        reconciler.reconcile(before);
+
+        assertThat(files.discarded).containsExactly(old.partitionId(0));
+    }
+
+    @Test
+    void whatTheMetadataDoesNotMentionIsKept() throws Exception {
+        groups.add(METADATA, List.of(), ReplicaHistory.UNKNOWN);
+        UUID stranger = new PartitionId(PartitionId.toTopicId(new UUID(9, 9L << 32)), 0).asUuid();
+        groups.add(stranger, List.of(), ReplicaHistory.UNKNOWN);
+
+        reconciler.reconcile(MetadataImage.EMPTY);
+        reconciler.reconcile(metadata.image());
+
+        assertThat(groups.members).containsOnlyKeys(METADATA, stranger);
+        assertThat(files.discarded).isEmpty();
+    }
+
+    @Test
+    void oneGroupThatDoesNotOpenKeepsNoOtherFromOpeningAndIsTriedAgain() {
+        RegisteredTopic orders = metadata.create("orders", 2, 3);
+        groups.broken.add(orders.partitionId(0).asUuid());
+
+        boolean first = reconciler.reconcile(metadata.image());
+        boolean otherOpened = groups.members.containsKey(orders.partitionId(1).asUuid());
+        groups.broken.clear();
+        boolean second = reconciler.reconcile(metadata.image());
+
+        assertThat(first).isFalse();
+        assertThat(otherOpened).isTrue();
+        assertThat(second).isTrue();
+        assertThat(groups.members).hasSize(2);
+    }
+
+    @Test
+    void aTopicDeletedBeforeItsGroupCouldBeOpenedNoLongerKeepsTheNodeFromBeingReady() {
+        RegisteredTopic orders = metadata.create("orders", 1, 1);
+        groups.broken.add(orders.partitionId(0).asUuid());
+        reconciler.reconcile(metadata.image());
+        metadata.delete("orders");
+
+        assertThat(reconciler.reconcile(metadata.image())).isTrue();
+    }
+
+    @Test
+    void aQuarantinedReplicaIsNotOpenedAndKeepsTheNodeFromNothing() {
+        RegisteredTopic orders = metadata.create("orders", 2, 3);
+        UUID broken = orders.partitionId(0).asUuid();
+        groups.quarantined.put(broken, "its log is short");
+
+        boolean settled = reconciler.reconcile(metadata.image());
+
+        assertThat(settled).isTrue();
+        assertThat(groups.members).containsOnlyKeys(orders.partitionId(1).asUuid());
+        assertThat(files.serving).containsExactly(orders.partitionId(1));
+        assertThat(groups.quarantined).containsOnlyKeys(broken);
+    }
+
+    @Test
+    void aQuarantinedReplicaIsReportedUntilItIsBeingRebuilt() {
+        RegisteredTopic orders = metadata.create("orders", 1, 3);
+        PartitionId broken = orders.partitionId(0);
+        groups.quarantined.put(broken.asUuid(), "its log is short");
+
+        reconciler.reconcile(metadata.image());
+        reconciler.reconcile(metadata.image());
+        assertThat(reports).hasSize(2).containsOnly(new MembershipCommand.RebuildReplica(broken, 1));
+        metadata.apply(reports.get(0));
+        reports.clear();
+        reconciler.reconcile(metadata.image());
+
+        assertThat(reports).isEmpty();
+        assertThat(groups.quarantined).containsOnlyKeys(broken.asUuid());
+    }
+
+    @Test
+    void aQuarantinedReplicaIsDeletedOnceItIsOutOfItsGroupAndThenRebuilt() {
+        RegisteredTopic orders = metadata.create("orders", 1, 3);
+        PartitionId broken = orders.partitionId(0);
+        groups.quarantined.put(broken.asUuid(), "its log is short");
+        files.onDisk.add(broken);
+        metadata.apply(new MembershipCommand.RebuildReplica(broken, 1));
+        metadata.apply(new MembershipCommand.StepDone(changing(broken)));
+
+        reconciler.reconcile(metadata.image());
+        assertThat(files.discarded).containsExactly(broken);
+        assertThat(groups.quarantined).isEmpty();
+        reports.forEach(metadata::apply);
+        reconciler.reconcile(metadata.image());
+
+        assertThat(groups.joined).containsExactly(broken.asUuid());
+    }
+
+    @Test
+    void theOnlyReplicaOfAPartitionIsNeverGivenUp() {
+        RegisteredTopic orders = metadata.create("orders", 1, 1);
+        groups.quarantined.put(orders.partitionId(0).asUuid(), "its log is short");
+
+        reconciler.reconcile(metadata.image());
+
+        assertThat(reports).isEmpty();
+    }
+
+    @Test
+    void aReplicaThatIsQuarantinedWhileItIsFilledIsFilledFromTheBeginning() {
+        RegisteredTopic orders = metadata.create("orders", 1, 3);
+        PartitionId broken = orders.partitionId(0);
+        metadata.apply(new MembershipCommand.RebuildReplica(broken, 1));
+        metadata.apply(new MembershipCommand.StepDone(changing(broken)));
+        metadata.apply(new MembershipCommand.StepDone(changing(broken)));
+        groups.quarantined.put(broken.asUuid(), "its log is short");
+
+        reconciler.reconcile(metadata.image());
+        reports.forEach(metadata::apply);
+
+        assertThat(changing(broken).phase()).isEqualTo(Reassignment.Phase.REMOVING);
+    }
+
+    @Test
+    void anEmptyReplicaOfANewPartitionIsNewAndLaterOneThatLostEverything() {
+        RegisteredTopic orders = metadata.create("orders", 1, 3);
+        PartitionId id = orders.partitionId(0);
+        groups.wiped.add(id.asUuid());
+        reconciler.reconcile(metadata.image());
+        assertThat(groups.members).containsOnlyKeys(id.asUuid());
+
+        groups.statuses.put(id.asUuid(), new RaftGroupStatus(1, 1, false, false, 0, 0, List.of()));
+        reconciler.reconcile(metadata.image());
+        assertThat(reports).containsExactly(new MembershipCommand.ReplicasBegun(1, List.of(id)));
+        reports.forEach(metadata::apply);
+        reports.clear();
+        groups.members.clear();
+        reconciler.reconcile(metadata.image());
+
+        assertThat(groups.members).isEmpty();
+        assertThat(reports).containsExactly(new MembershipCommand.RebuildReplica(id, 1));
+    }
+
+    @Test
+    void onlyTheFirstTimeAReplicaIsOpenedItIsNewForCertain() {
+        reconciler.reconcile(metadata.image());
+        // While this node is down, so the others may elect a leader before it has an entry.
+        UUID orders = metadata.create("orders", 1, 3).partitionId(0).asUuid();
+
+        start();
+        reconciler.reconcile(metadata.image());
+        assertThat(groups.histories).containsEntry(orders, ReplicaHistory.NEW);
+
+        groups.members.clear();
+        start();
+        reconciler.reconcile(metadata.image());
+        assertThat(groups.histories).containsEntry(orders, ReplicaHistory.UNKNOWN);
+    }
+
+    @Test
+    void aNewReplicaThatCannotBeNotedIsNotOpenedAndTheOthersAre() throws Exception {
+        UUID old = metadata.create("old", 1, 3).partitionId(0).asUuid();
+        metadata.apply(new MembershipCommand.ReplicasBegun(1, List.of(PartitionId.fromUuid(old))));
+        metadata.create("orders", 4, 3);
+        Path inTheWay = java.nio.file.Files.createDirectory(folder.resolve("new"));
+
+        assertThat(reconciler.reconcile(metadata.image())).isFalse();
+        assertThat(groups.members).containsOnlyKeys(old);
+
+        FileTree.delete(inTheWay);
+        assertThat(reconciler.reconcile(metadata.image())).isTrue();
+        assertThat(groups.members).hasSizeGreaterThan(1);
+    }
+
+    private Reassignment changing(PartitionId id) {
+        return metadata.image().membership().reassignment(id).orElseThrow();
+    }
+
+    @Test
+    void whatIsLeftOfAQuarantinedReplicaGoesWithItsTopic() {
+        RegisteredTopic orders = metadata.create("orders", 1, 3);
+        groups.quarantined.put(orders.partitionId(0).asUuid(), "its log is short");
+        reconciler.reconcile(metadata.image());
+        metadata.delete("orders");
+
+        reconciler.reconcile(metadata.image());
+
+        assertThat(groups.quarantined).isEmpty();
+        assertThat(files.discarded).containsExactly(orders.partitionId(0));
+    }
+
+    @Test
+    void filesThatACrashLeftBehindWithoutTheirGroupAreDeleted() {
+        RegisteredTopic orders = metadata.create("orders", 1, 1);
+        metadata.delete("orders");
+        files.onDisk.add(orders.partitionId(0));
+
+        reconciler.reconcile(metadata.image());
+
+        assertThat(files.discarded).containsExactly(orders.partitionId(0));
+    }
+}

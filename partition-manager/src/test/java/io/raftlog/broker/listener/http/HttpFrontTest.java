@@ -1,0 +1,162 @@
+package io.raftlog.broker.listener.http;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.model.NodeAddress;
+import io.raftlog.tier.Slow;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class HttpFrontTest {
+    private static final int TIMEOUT_MS = 30_000;
+    private static final String GOOD = "GET /page HTTP/1.1\r\nHost: n\r\nConnection: close\r\n\r\n";
+
+    private final HttpClient client = HttpClient.newHttpClient();
+    private HttpFront front;
+
+    @BeforeEach
+    void start() throws IOException {
+        front = HttpFront.start(new NodeAddress("127.0.0.1", 0));
+        front.serve("/page", () -> CompletableFuture.completedFuture(HttpAnswer.text(200, "hello")));
+    }
+
+    @AfterEach
+    void stop() {
+        front.close();
+    }
+
+    @Test
+    void aPageIsAnswered() throws Exception {
+        HttpResponse<String> answer = ask("GET", "/page?any=thing");
+
+        assertThat(answer.statusCode()).isEqualTo(200);
+        assertThat(answer.body()).isEqualTo("hello\n");
+    }
+
+    @Test
+    void aPathWithoutPageIsToldWhichThereAre() throws Exception {
+        HttpResponse<String> answer = ask("GET", "/page/below");
+
+        assertThat(answer.statusCode()).isEqualTo(404);
+        assertThat(answer.body()).contains("/page");
+    }
+
+    @Test
+    void nothingCanBeSentHere() throws Exception {
+        HttpResponse<String> answer = ask("POST", "/page");
+
+        assertThat(answer.statusCode()).isEqualTo(405);
+        assertThat(answer.headers().firstValue("Allow")).contains("GET, HEAD");
+    }
+
+    @Test
+    void aHeadRequestGetsNoBody() throws Exception {
+        HttpResponse<String> answer = ask("HEAD", "/page");
+
+        assertThat(answer.statusCode()).isEqualTo(200);
+        assertThat(answer.body()).isEmpty();
+    }
+
+    @Test
+    void aPageThatFailsIsAnsweredToo() throws Exception {
+        front.serve("/broken", () -> {
+            throw new IllegalStateException("broken");
+        });
+
+        assertThat(ask("GET", "/broken").statusCode()).isEqualTo(500);
+    }
+
+    @Test
+    void manyPagesThatWaitDelayNoOther() throws Exception {
+        CompletableFuture<HttpAnswer> never = new CompletableFuture<>();
+        front.serve("/waits", () -> never);
+        List<CompletableFuture<HttpResponse<String>>> waiting = new ArrayList<>();
+        for (int i = 0; i < 50; i++) {
+            waiting.add(client.sendAsync(request("GET", "/waits"), HttpResponse.BodyHandlers.ofString()));
+        }
+
+        assertThat(ask("GET", "/page").statusCode()).isEqualTo(200);
+
+        never.complete(HttpAnswer.text(503, "late"));
+        assertThat(waiting)
+                .allSatisfy(answer -> assertThat(answer.join().statusCode()).isEqualTo(503));
+    }
+
+    @Test
+    void whatIsNoRequestIsRefused() throws Exception {
+        assertThat(send("\0\1\2\3 nonsense\r\n\r\n")).startsWith("HTTP/1.1 400");
+        assertThat(send("GET /page HTTP/1.1\r\nLong: " + "x".repeat(100_000) + "\r\n\r\n"))
+                .doesNotContain("hello");
+        assertThat(send("GET /page HTTP/1.1\r\n" + "A: b\r\n".repeat(1_000) + "\r\n"))
+                .doesNotContain("hello");
+        assertThat(send(GOOD)).startsWith("HTTP/1.1 200").endsWith("hello\n");
+    }
+
+    @Test
+    void whoOpensConnectionsWithoutEndGetsNoMore() throws Exception {
+        List<Socket> open = new ArrayList<>();
+        try {
+            for (int i = 0; i < 300; i++) {
+                open.add(new Socket("127.0.0.1", front.address().port()));
+            }
+            Socket last = open.get(open.size() - 1);
+            last.setSoTimeout(TIMEOUT_MS);
+
+            assertThat(read(last)).isEmpty();
+        } finally {
+            for (Socket socket : open) {
+                socket.close();
+            }
+        }
+    }
+
+    @Test
+    @Slow("waits until the front has waited long enough")
+    void whoNeverEndsARequestIsCutOff() throws Exception {
+        assertThat(send("GET /page HTTP/1.1\r\nHost:")).isEmpty();
+    }
+
+    private HttpResponse<String> ask(String method, String path) throws Exception {
+        return client.send(request(method, path), HttpResponse.BodyHandlers.ofString());
+    }
+
+    private HttpRequest request(String method, String path) {
+        return HttpRequest.newBuilder(URI.create("http://" + front.address() + path))
+                .method(method, HttpRequest.BodyPublishers.noBody())
+                .build();
+    }
+
+    /** Everything that comes back until the front closes the connection. */
+    private String send(String raw) throws IOException {
+        try (Socket socket = new Socket("127.0.0.1", front.address().port())) {
+            socket.setSoTimeout(TIMEOUT_MS);
+            try {
+                socket.getOutputStream().write(raw.getBytes(US_ASCII));
+            } catch (SocketException closedMeanwhile) {
+                return "";
+            }
+            return read(socket);
+        }
+    }
+
+    private static String read(Socket socket) throws IOException {
+        try (InputStream in = socket.getInputStream()) {
+            return new String(in.readAllBytes(), US_ASCII);
+        } catch (SocketException reset) {
+            return "";
+        }
+    }
+}

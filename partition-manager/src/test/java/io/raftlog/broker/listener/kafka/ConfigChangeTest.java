@@ -1,0 +1,74 @@
+package io.raftlog.broker.listener.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftlog.broker.listener.kafka.ConfigChange.Operation;
+import io.raftlog.metadata.TopicConfigs;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ConfigChangeTest {
+    private static final Map<String, String> SET = Map.of("retention.ms", "5", "cleanup.policy", "compact");
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ';',
+            value = {
+                "APPEND; delete; compact,delete",
+                "APPEND; compact; compact",
+                "SUBTRACT; delete; compact",
+                "SUBTRACT; compact; ''",
+                "SET; delete; delete"
+            })
+    void aListIsChangedByItsElements(OpType type, String value, String then) {
+        assertThat(change(operation(type, "cleanup.policy", value))).containsEntry("cleanup.policy", then);
+    }
+
+    @Test
+    void aListThatIsNotSetStartsFromItsDefault() {
+        var change = new ConfigChange(List.of(operation(OpType.APPEND, "cleanup.policy", "compact")), false);
+
+        assertThat(change.applyTo(Map.of(), TopicConfigs.definitions()))
+                .isEqualTo(Map.of("cleanup.policy", "delete,compact"));
+    }
+
+    @Test
+    void aSettingThatIsNotSetCanBeDeleted() {
+        assertThat(change(operation(OpType.DELETE, "retention.ms", null), operation(OpType.DELETE, "flush.ms", null)))
+                .containsOnlyKeys("cleanup.policy");
+    }
+
+    @Test
+    void replacingAllDeletesWhatIsNotNamed() {
+        var change = new ConfigChange(List.of(operation(OpType.SET, "retention.ms", "6")), true);
+
+        assertThat(change.applyTo(SET, TopicConfigs.definitions())).isEqualTo(Map.of("retention.ms", "6"));
+    }
+
+    @Test
+    void whatHasNoMeaningIsRefused() {
+        assertThatThrownBy(() -> change(operation(OpType.APPEND, "retention.ms", "6")))
+                .isInstanceOf(InvalidConfigurationException.class);
+        assertThatThrownBy(() -> change(operation(OpType.SET, "retention.ms", null)))
+                .isInstanceOf(InvalidRequestException.class);
+        assertThatThrownBy(() -> change(
+                        operation(OpType.SET, "retention.ms", "6"), operation(OpType.DELETE, "retention.ms", null)))
+                .isInstanceOf(InvalidRequestException.class);
+    }
+
+    private static Map<String, String> change(Operation... operations) {
+        return new ConfigChange(List.of(operations), false).applyTo(SET, TopicConfigs.definitions());
+    }
+
+    private static Operation operation(OpType type, String key, @Nullable String value) {
+        return new Operation(type, key, value);
+    }
+}

@@ -1,0 +1,388 @@
+package io.raftlog.broker.listener.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.raftlog.broker.api.MemoryNode;
+import io.raftlog.broker.api.MemoryPartition;
+import io.raftlog.broker.api.NodeMeter;
+import io.raftlog.broker.cluster.liveness.Liveness;
+import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.metadata.RegisteredTopic;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.NodeEndpoint;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.MetadataRequest;
+import org.apache.kafka.common.requests.ProduceRequest;
+import org.apache.kafka.common.requests.ProduceResponse;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.ResponseHeader;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A connection without a network: what a client sends and gets, as bytes. */
+class KafkaConnectionTest {
+    private static final int OTHER = 2;
+
+    private final KafkaApis apis = new KafkaApis(NodeMeter.NONE, () -> 1);
+    private final RequestMemory memory = new RequestMemory(1 << 20);
+
+    @AutoClose
+    private final Liveness liveness = MemoryBackend.livenessOf(OTHER);
+
+    static IntStream versionsOfFetch() {
+        return IntStream.rangeClosed(ApiKeys.FETCH.oldestVersion(), ApiKeys.FETCH.latestVersion());
+    }
+
+    @ParameterizedTest
+    @MethodSource("versionsOfFetch")
+    void aClientOfAnyVersionIsToldThatAnotherNodeLeads(int version) throws NodeStartException {
+        MemoryNode node = new MemoryNode();
+        RegisteredTopic topic = node.topic("t", 1);
+        node.host(topic.partitionId(0)).leaderId = OTHER;
+        new FetchRequests(MemoryBackend.of(node, liveness)).serveIn(apis);
+        EmbeddedChannel client = connect(memory);
+
+        client.writeInbound(fetch(version, topic));
+
+        FetchResponseData answer = answerTo(version, client.readOutbound());
+        assertThat(answer.responses().get(0).partitions().get(0).errorCode())
+                .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());
+        assertThat(node.fetchMemory.taken()).isZero();
+    }
+
+    @Test
+    void aRequestThatTakesLongerThanAMinuteToArriveEndsTheConnectionAndTheNextGoesOn() {
+        apis.serve(
+                ApiKeys.METADATA, (context, request) -> CompletableFuture.completedFuture(new MetadataResponseData()));
+        RequestMemory small = new RequestMemory(1);
+        EmbeddedChannel stalled = connect(small);
+        EmbeddedChannel other = connect(small);
+        stalled.writeInbound(Unpooled.buffer().writeInt(1_000).writeByte(0));
+
+        other.writeInbound(metadata());
+        boolean waited = other.outboundMessages().isEmpty() && !other.config().isAutoRead();
+        stalled.advanceTimeBy(59, TimeUnit.SECONDS);
+        stalled.runScheduledPendingTasks();
+        boolean tooEarly = !stalled.isOpen();
+        stalled.advanceTimeBy(20, TimeUnit.SECONDS);
+        stalled.runScheduledPendingTasks();
+        other.runPendingTasks();
+
+        assertThat(waited).isTrue();
+        assertThat(tooEarly).isFalse();
+        assertThat(stalled.isOpen()).isFalse();
+        assertThat(other.outboundMessages()).hasSize(1);
+        assertThat(other.config().isAutoRead()).isTrue();
+        assertThat(small.taken()).isZero();
+    }
+
+    /** A pause of the client, or a wait for memory, is not the request's. */
+    @Test
+    void aRequestThatBeginsAfterALongPauseHasItsMinute() {
+        EmbeddedChannel client = connect(memory);
+        client.advanceTimeBy(9, TimeUnit.MINUTES);
+        client.runScheduledPendingTasks();
+
+        client.writeInbound(Unpooled.buffer().writeInt(1_000).writeByte(0));
+        client.advanceTimeBy(30, TimeUnit.SECONDS);
+        client.runScheduledPendingTasks();
+
+        assertThat(client.isOpen()).isTrue();
+    }
+
+    @Test
+    void produceRequestsThatComeTogetherAreAppendedTogether() throws NodeStartException {
+        MemoryNode node = new MemoryNode();
+        RegisteredTopic topic = node.topic("t", 2);
+        new ProduceRequests(MemoryBackend.of(node, liveness)).serveIn(apis);
+        EmbeddedChannel client = connect(memory);
+
+        client.writeInbound(produce(topic, 0), produce(topic, 1), produce(topic, 0));
+
+        assertThat(node.host(topic.partitionId(0)).appends).containsExactly(2);
+        assertThat(node.host(topic.partitionId(1)).appends).containsExactly(1);
+        assertThat(client.outboundMessages()).hasSize(3);
+        assertThat(memory.taken()).isZero();
+    }
+
+    @Test
+    void aRequestOfAnotherKindWaitsForTheProduceRequestsBeforeItAndThoseAfterItWaitForIt() throws NodeStartException {
+        Producing producing = producing();
+        List<CompletableFuture<MetadataResponseData>> begun = new ArrayList<>();
+        apis.serve(ApiKeys.METADATA, (context, request) -> {
+            begun.add(new CompletableFuture<>());
+            return begun.get(begun.size() - 1);
+        });
+        producing.partition.holdBack = true;
+        EmbeddedChannel client = connect(memory);
+
+        client.writeInbound(producing.request(), producing.request(), metadata(), metadata(), producing.request());
+        assertThat(producing.partition.heldBack()).isEqualTo(2);
+        assertThat(begun).isEmpty();
+        assertThat(client.config().isAutoRead()).isFalse();
+
+        producing.partition.release();
+        for (int i = 0; i < 2; i++) {
+            client.runPendingTasks();
+            assertThat(begun).hasSize(i + 1);
+            assertThat(producing.partition.heldBack()).isZero();
+            begun.get(i).complete(new MetadataResponseData());
+        }
+        client.runPendingTasks();
+
+        assertThat(producing.partition.heldBack()).isEqualTo(1);
+        assertThat(client.config().isAutoRead()).isTrue();
+    }
+
+    @Test
+    void producersOfABusyPartitionAreNotReadAndNoneIsRefused() throws NodeStartException {
+        Producing producing = producing();
+        producing.partition.holdBack = true;
+        RequestMemory shared = new RequestMemory(64 << 20);
+        List<EmbeddedChannel> clients =
+                Stream.generate(() -> connect(shared)).limit(20).toList();
+
+        int sent = 0;
+        for (EmbeddedChannel client : clients) {
+            for (; client.config().isAutoRead(); sent++) {
+                client.writeInbound(produce(producing.topic, 0, 900_000));
+            }
+        }
+        assertThat(shared.taken()).as("leaves room for other clients").isBetween(32L << 20, 56L << 20);
+        producing.partition.release();
+
+        assertThat(clients.stream().flatMap(client -> errors(client).stream()))
+                .hasSize(sent)
+                .containsOnly(Errors.NONE);
+        assertThat(clients).allMatch(client -> client.config().isAutoRead());
+        assertThat(shared.taken()).isZero();
+    }
+
+    @Test
+    void batchesOfAClientThatHasGoneKeepTheirMemoryUntilTheyAreAppended() throws NodeStartException {
+        Producing producing = producing();
+        producing.partition.holdBack = true;
+        EmbeddedChannel client = connect(memory);
+        client.writeInbound(producing.request());
+
+        client.close();
+        long held = memory.taken();
+        producing.partition.release();
+
+        assertThat(held).isPositive();
+        assertThat(memory.taken()).isZero();
+    }
+
+    @Test
+    void batchesThatFollowARefusedOneAreRefusedUntilTheirProducerHasBackedOff() throws NodeStartException {
+        Producing producing = producing();
+        EmbeddedChannel client = refusedDuringAnElection(producing);
+
+        for (int i = 0; i < 10; i++) {
+            pass(client, 40);
+            client.writeInbound(producing.request());
+            assertThat(errors(client)).containsExactly(Errors.NOT_LEADER_OR_FOLLOWER);
+        }
+        EmbeddedChannel other = connect(memory);
+        other.writeInbound(producing.request());
+        client.writeInbound(produce(producing.topic, 1));
+        pass(client, 50);
+        client.writeInbound(producing.request());
+
+        assertThat(errors(other)).containsExactly(Errors.NONE);
+        assertThat(errors(client)).containsExactly(Errors.NONE, Errors.NONE);
+    }
+
+    @Test
+    void aBatchThatArrivesSlowlyIsNoRetry() throws NodeStartException {
+        Producing producing = producing();
+        EmbeddedChannel client = refusedDuringAnElection(producing);
+        ByteBuf request = producing.request();
+
+        client.writeInbound(request.readRetainedSlice(10));
+        pass(client, 1_000);
+        client.writeInbound(request);
+
+        assertThat(errors(client)).containsExactly(Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+
+    @Test
+    void aProducerThatNeverBacksOffIsServedAfterFiveSeconds() throws NodeStartException {
+        Producing producing = producing();
+        EmbeddedChannel client = refusedDuringAnElection(producing);
+
+        for (int i = 0; i < 250; i++) {
+            pass(client, 20);
+            client.writeInbound(producing.request());
+        }
+
+        assertThat(errors(client)).endsWith(Errors.NOT_LEADER_OR_FOLLOWER, Errors.NONE);
+    }
+
+    @Test
+    void aProducerThatAwaitsEachAnswerMayRetryAtOnce() throws NodeStartException {
+        Producing producing = producing();
+        EmbeddedChannel client = connect(memory);
+        producing.partition.leaderId = 0;
+        client.writeInbound(producing.request());
+        producing.partition.leaderId = MemoryNode.NODE;
+
+        client.writeInbound(producing.request());
+
+        assertThat(errors(client)).containsExactly(Errors.NOT_LEADER_OR_FOLLOWER, Errors.NONE);
+    }
+
+    @Test
+    void theDefaultLimitOfConnectionsFollowsOpenFilesAndHeap() {
+        assertThat(KafkaFront.defaultMaxConnections(20_000, 384 << 20)).isEqualTo(10_000);
+        assertThat(KafkaFront.defaultMaxConnections(1 << 20, 384 << 20)).isEqualTo(24_576);
+    }
+
+    /** A topic of two partitions, and the first of them. */
+    private record Producing(RegisteredTopic topic, MemoryPartition partition) {
+        ByteBuf request() {
+            return produce(topic, 0);
+        }
+    }
+
+    private Producing producing() throws NodeStartException {
+        MemoryNode node = new MemoryNode();
+        RegisteredTopic topic = node.topic("t", 2);
+        new ProduceRequests(MemoryBackend.of(node, liveness)).serveIn(apis);
+        return new Producing(topic, node.host(topic.partitionId(0)));
+    }
+
+    /** A client whose two batches were refused just before this node won. */
+    private EmbeddedChannel refusedDuringAnElection(Producing producing) {
+        EmbeddedChannel client = connect(memory);
+        client.freezeTime();
+        producing.partition.leaderId = 0;
+        client.writeInbound(producing.request(), producing.request());
+        assertThat(errors(client)).containsExactly(Errors.NOT_LEADER_OR_FOLLOWER, Errors.NOT_LEADER_OR_FOLLOWER);
+        producing.partition.leaderId = MemoryNode.NODE;
+        return client;
+    }
+
+    private static void pass(EmbeddedChannel client, int millis) {
+        for (int i = 0; i < millis; i++) {
+            client.advanceTimeBy(1, TimeUnit.MILLISECONDS);
+            client.runPendingTasks();
+        }
+    }
+
+    /** Takes the answers to produce requests that have been sent. */
+    private static List<Errors> errors(EmbeddedChannel client) {
+        client.runPendingTasks();
+        short version = ApiKeys.PRODUCE.latestVersion();
+        List<Errors> errors = new ArrayList<>();
+        for (ByteBuf response = client.readOutbound(); response != null; response = client.readOutbound()) {
+            ByteBuffer bytes = response.skipBytes(Integer.BYTES).nioBuffer();
+            ResponseHeader.parse(bytes, ApiKeys.PRODUCE.responseHeaderVersion(version));
+            errors.addAll(ProduceResponse.parse(new ByteBufferAccessor(bytes), version)
+                    .errorCounts()
+                    .keySet());
+        }
+        return errors;
+    }
+
+    @Test
+    void anAnswerThatCannotBeWrittenEndsTheConnectionAndKeepsNothing() throws NodeStartException {
+        short version = ApiKeys.FETCH.oldestVersion();
+        var message = new FetchResponseData();
+        message.nodeEndpoints().add(new NodeEndpoint().setNodeId(OTHER).setHost("of a later version"));
+        CompletableFuture<Reply> reply = new CompletableFuture<>();
+        apis.<FetchRequest>serveReplies(ApiKeys.FETCH, (context, request) -> reply);
+        AtomicInteger released = new AtomicInteger();
+        EmbeddedChannel client = connect(memory);
+        client.writeInbound(fetch(version, new MemoryNode().topic("t", 1)));
+
+        reply.complete(new Reply(message, false, released::incrementAndGet));
+        client.runPendingTasks();
+
+        assertThat(client.isOpen()).isFalse();
+        assertThat(released).hasValue(1);
+    }
+
+    private EmbeddedChannel connect(RequestMemory shared) {
+        RequestFrames frames = new RequestFrames(shared, 1 << 20);
+        return new EmbeddedChannel(
+                frames, new KafkaConnection(apis, new ClientFaults(), frames, Duration.ofMinutes(10))) {
+            @Override
+            protected SocketAddress remoteAddress0() {
+                return new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
+            }
+        };
+    }
+
+    private static ByteBuf fetch(int version, RegisteredTopic topic) {
+        var data = new FetchRequestData()
+                .setMaxWaitMs(0)
+                .setMinBytes(1)
+                .setMaxBytes(1 << 20)
+                .setTopics(List.of(new FetchTopic()
+                        .setTopic(topic.name())
+                        .setTopicId(KafkaBackend.uuid(topic.id()))
+                        .setPartitions(List.of(new FetchPartition().setPartitionMaxBytes(1 << 20)))));
+        return framed(new FetchRequest(data, (short) version));
+    }
+
+    private static ByteBuf metadata() {
+        return framed(new MetadataRequest(new MetadataRequestData(), ApiKeys.METADATA.latestVersion()));
+    }
+
+    private static ByteBuf produce(RegisteredTopic topic, int partition) {
+        return produce(topic, partition, 10);
+    }
+
+    private static ByteBuf produce(RegisteredTopic topic, int partition, int valueBytes) {
+        var data = new ProduceRequestData().setAcks((short) -1);
+        data.topicData()
+                .add(new TopicProduceData()
+                        .setTopicId(KafkaBackend.uuid(topic.id()))
+                        .setPartitionData(List.of(new PartitionProduceData()
+                                .setIndex(partition)
+                                .setRecords(MemoryRecords.readableRecords(MemoryNode.batch(valueBytes))))));
+        return framed(new ProduceRequest(data, ApiKeys.PRODUCE.latestVersion()));
+    }
+
+    private static ByteBuf framed(AbstractRequest body) {
+        ByteBuffer request = body.serializeWithHeader(new RequestHeader(body.apiKey(), body.version(), "client", 7));
+        return Unpooled.buffer().writeInt(request.remaining()).writeBytes(request);
+    }
+
+    private static FetchResponseData answerTo(int version, ByteBuf response) {
+        ByteBuffer bytes = response.skipBytes(Integer.BYTES).nioBuffer();
+        ResponseHeader.parse(bytes, ApiKeys.FETCH.responseHeaderVersion((short) version));
+        return new FetchResponseData(new ByteBufferAccessor(bytes), (short) version);
+    }
+}

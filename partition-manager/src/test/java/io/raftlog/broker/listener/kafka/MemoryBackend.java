@@ -1,0 +1,137 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.broker.api.Handlers;
+import io.raftlog.broker.api.MemoryNode;
+import io.raftlog.broker.api.NodeMeter;
+import io.raftlog.broker.cluster.liveness.ClusterClock;
+import io.raftlog.broker.cluster.liveness.ElectableReplica;
+import io.raftlog.broker.cluster.liveness.Liveness;
+import io.raftlog.broker.cluster.liveness.LivenessSettings;
+import io.raftlog.broker.cluster.liveness.MetadataFreshness;
+import io.raftlog.broker.cluster.liveness.PartitionLeaders;
+import io.raftlog.broker.cluster.liveness.PeerLinks;
+import io.raftlog.broker.cluster.liveness.PreVoteRequest;
+import io.raftlog.broker.cluster.liveness.PreVoteResponse;
+import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.model.NodeAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** What Kafka clients of a {@link MemoryNode} are answered from. */
+final class MemoryBackend {
+    private MemoryBackend() {}
+
+    static KafkaBackend of(MemoryNode node, Liveness liveness) throws NodeStartException {
+        return of(node, liveness, () -> new NodeAddress("127.0.0.1", 9092));
+    }
+
+    /** With what records and leaders need. */
+    @SuppressWarnings("NullAway")
+    static KafkaBackend of(MemoryNode node, Liveness liveness, Supplier<NodeAddress> address)
+            throws NodeStartException {
+        Handlers handlers = new Handlers(
+                node.produce(Duration.ZERO, Optional::empty),
+                node.fetch(1 << 20),
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                NodeMeter.NONE);
+        return new KafkaBackend(
+                NodeConfig.of(Map.of(
+                        "cluster.id",
+                        "c",
+                        "node.id",
+                        "" + MemoryNode.NODE,
+                        "kafka.listen",
+                        "127.0.0.1:0",
+                        "data.dir",
+                        "unused",
+                        "cluster.nodes",
+                        MemoryNode.NODE + "@127.0.0.1:9501")),
+                address,
+                handlers,
+                null,
+                node.metadata,
+                node,
+                liveness,
+                node,
+                Runnable::run,
+                null);
+    }
+
+    /** Hears another node, which answers nothing. */
+    static Liveness livenessOf(int other) {
+        return livenessOf(other, new NoLinks());
+    }
+
+    static Liveness livenessOf(int other, PeerLinks links) {
+        Liveness liveness = liveness(links);
+        liveness.beat(
+                other,
+                new PeerLinks.Beat(
+                        1,
+                        false,
+                        0,
+                        1,
+                        new PartitionLeaders.Told(true, Map.of()),
+                        Optional.of(new NodeAddress("127.0.0.1", 9093)),
+                        1));
+        return liveness;
+    }
+
+    /** Hears no other node. */
+    static Liveness livenessOfNobody() {
+        return liveness(new NoLinks());
+    }
+
+    private static Liveness liveness(PeerLinks links) {
+        return new Liveness(
+                MemoryNode.NODE,
+                new LivenessSettings(Duration.ofSeconds(1), Duration.ofSeconds(5)),
+                new NoReplicas(),
+                links,
+                new ClusterClock(() -> Instant.EPOCH, System::nanoTime),
+                new MetadataFreshness(() -> 1, System::nanoTime));
+    }
+
+    private static final class NoReplicas implements Liveness.Replicas {
+        @Override
+        public List<ElectableReplica> all() {
+            return List.of();
+        }
+
+        @Override
+        public boolean startElection(UUID group) {
+            return false;
+        }
+    }
+
+    static class NoLinks implements PeerLinks {
+        @Override
+        public void watch(Map<Integer, NodeAddress> nodes, Listener listener) {}
+
+        @Override
+        public CompletableFuture<PreVoteResponse> requestPreVotes(int node, PreVoteRequest request, Duration within) {
+            return new CompletableFuture<>();
+        }
+
+        @Override
+        public void close() {}
+    }
+}

@@ -1,0 +1,99 @@
+package io.raftlog.broker.listener.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.raftlog.broker.listener.kafka.RequestFrames.Frame;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Queue;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class RequestFramesTest {
+    private static final int MAX_BYTES = 32 << 20;
+
+    /** Many clients, each with requests larger than the memory for all, and answers that take their time. */
+    @Test
+    void everyRequestArrivesWholeAndNeverMoreThanOneIsBeyondTheCapacity() {
+        int capacity = 40_000;
+        int largest = 50_000;
+        for (int seed = 0; seed < 50; seed++) {
+            Random random = new Random(seed);
+            RequestMemory memory = new RequestMemory(capacity);
+            List<Client> clients = IntStream.range(0, 8)
+                    .mapToObj(i -> new Client(memory, random, largest))
+                    .toList();
+            Queue<Frame> handled = new ArrayDeque<>();
+            for (int step = 0; clients.stream().anyMatch(client -> !client.isDone()); step++) {
+                assertThat(step).as("steps with seed " + seed).isLessThan(200_000);
+                clients.get(random.nextInt(clients.size())).goOn(random, handled);
+                assertThat(memory.taken()).isLessThanOrEqualTo(capacity + largest);
+                if (random.nextInt(4) == 0 && !handled.isEmpty()) {
+                    handled.remove().memory().giveBack();
+                }
+            }
+            handled.forEach(frame -> frame.memory().giveBack());
+            assertThat(memory.taken()).isZero();
+        }
+    }
+
+    private static final class Client {
+        private final EmbeddedChannel channel;
+        private final List<byte[]> requests = new ArrayList<>();
+        private final byte[] bytes;
+        private int sent;
+        private int received;
+
+        Client(RequestMemory memory, Random random, int largest) {
+            channel = new EmbeddedChannel(new RequestFrames(memory, MAX_BYTES));
+            var all = Unpooled.buffer();
+            for (int i = 0; i < 5; i++) {
+                byte[] request = new byte[1 + random.nextInt(largest)];
+                random.nextBytes(request);
+                requests.add(request);
+                all.writeInt(request.length).writeBytes(request);
+            }
+            bytes = Arrays.copyOf(all.array(), all.readableBytes());
+        }
+
+        boolean isDone() {
+            return received == requests.size();
+        }
+
+        /** Sends some more if the node reads, and takes what has arrived. */
+        void goOn(Random random, Queue<Frame> handled) {
+            channel.runPendingTasks();
+            channel.config()
+                    .setAutoRead(!channel.pipeline().get(RequestFrames.class).isWaiting());
+            if (channel.config().isAutoRead()) {
+                int more = Math.min(1 + random.nextInt(5_000), bytes.length - sent);
+                channel.writeInbound(Unpooled.copiedBuffer(bytes, sent, more));
+                sent += more;
+            }
+            for (Frame frame = channel.readInbound(); frame != null; frame = channel.readInbound()) {
+                assertThat(frame.bytes().array()).isEqualTo(requests.get(received++));
+                handled.add(frame);
+            }
+        }
+    }
+
+    @Test
+    void anAnnouncedLengthCostsHardlyAnyMemoryAndNoneOnceTheClientIsGone() {
+        RequestMemory memory = new RequestMemory(1 << 20);
+        List<EmbeddedChannel> hostile = new ArrayList<>();
+        for (int i = 0; i < 1_000; i++) {
+            EmbeddedChannel client = new EmbeddedChannel(new RequestFrames(memory, MAX_BYTES));
+            client.writeInbound(Unpooled.buffer().writeInt(MAX_BYTES).writeLong(i));
+            hostile.add(client);
+        }
+
+        assertThat(memory.taken()).isLessThan(200_000);
+        hostile.forEach(EmbeddedChannel::close);
+        assertThat(memory.taken()).isZero();
+    }
+}
