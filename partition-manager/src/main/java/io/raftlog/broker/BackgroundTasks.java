@@ -1,7 +1,7 @@
 package io.raftlog.broker;
 
-import io.raftlog.broker.api.MetadataGroup;
 import io.raftlog.broker.api.ServingGate;
+import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.leadership.LeaderBalancer;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
 import io.raftlog.broker.cluster.leadership.RefusalHandover;
@@ -15,8 +15,8 @@ import io.raftlog.broker.cluster.placement.ReplicaMover;
 import io.raftlog.broker.cluster.placement.ReplicaReconciler;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.runtime.PeriodicTask;
-import io.raftlog.broker.space.ReplicaCapacity;
 import io.raftlog.broker.storage.LogMaintenance;
+import io.raftlog.broker.storage.ReplicaCapacity;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataCommand;

@@ -1,7 +1,7 @@
 package io.raftlog.broker;
 
-import io.raftlog.broker.api.StatusNotice;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;
 import java.time.Instant;

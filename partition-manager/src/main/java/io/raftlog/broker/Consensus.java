@@ -1,8 +1,8 @@
 package io.raftlog.broker;
 
-import io.raftlog.broker.api.MetadataGroup;
-import io.raftlog.broker.api.NodeLevels;
 import io.raftlog.broker.api.QuorumHandler;
+import io.raftlog.broker.cluster.MetadataGroup;
+import io.raftlog.broker.cluster.NodeLevels;
 import io.raftlog.broker.cluster.leadership.HostGroups;
 import io.raftlog.broker.cluster.leadership.HostReplicas;
 import io.raftlog.broker.cluster.leadership.RaftGroups;

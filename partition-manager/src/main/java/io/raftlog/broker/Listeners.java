@@ -13,7 +13,7 @@ import io.raftlog.broker.listener.http.HttpFront;
 import io.raftlog.broker.listener.kafka.KafkaBackend;
 import io.raftlog.broker.listener.kafka.KafkaFront;
 import io.raftlog.broker.runtime.NodeThreads;
-import io.raftlog.broker.space.OpenFileLimit;
+import io.raftlog.broker.storage.OpenFileLimit;
 import io.raftlog.format.NewerCommandException;
 import io.raftlog.log.disk.NewerFormatException;
 import io.raftlog.model.NodeAddress;

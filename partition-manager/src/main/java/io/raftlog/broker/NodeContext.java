@@ -1,9 +1,9 @@
 package io.raftlog.broker;
 
-import io.raftlog.broker.api.NodeMeter;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.NodeThreads;
 import io.raftlog.broker.runtime.Resources;
 import io.raftlog.metadata.LatestMetadata;

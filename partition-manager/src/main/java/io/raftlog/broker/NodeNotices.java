@@ -1,6 +1,6 @@
 package io.raftlog.broker;
 
-import io.raftlog.broker.api.StatusNotice;
+import io.raftlog.broker.runtime.StatusNotice;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;

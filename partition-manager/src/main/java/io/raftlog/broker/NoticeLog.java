@@ -1,6 +1,6 @@
 package io.raftlog.broker;
 
-import io.raftlog.broker.api.StatusNotice;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;
 import java.util.HashSet;

@@ -1,15 +1,14 @@
 package io.raftlog.broker;
 
-import io.raftlog.broker.api.StatusNotice;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.halt.HaltNotes;
-import io.raftlog.broker.space.DiskSpaceGuard;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.broker.storage.DiskSpace;
+import io.raftlog.broker.storage.DiskSpaceGuard;
 import io.raftlog.broker.storage.HaltHistory;
 import io.raftlog.broker.storage.NativeCodecs;
-import io.raftlog.broker.storage.NodeSeeds;
 import io.raftlog.broker.storage.OpenReplicas;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.raft.FailStop;

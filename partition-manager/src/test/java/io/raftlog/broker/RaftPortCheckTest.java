@@ -2,7 +2,7 @@ package io.raftlog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.api.StatusNotice;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.RaftMember;
 import java.util.ArrayList;

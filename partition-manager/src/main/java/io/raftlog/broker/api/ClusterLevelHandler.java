@@ -1,5 +1,8 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.cluster.NodeLevels;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataImage;

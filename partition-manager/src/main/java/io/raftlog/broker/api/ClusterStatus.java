@@ -1,5 +1,6 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.NodeState;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.raft.RaftMember;

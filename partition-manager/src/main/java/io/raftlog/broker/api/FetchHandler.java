@@ -1,6 +1,9 @@
 package io.raftlog.broker.api;
 
 import io.raftlog.broker.api.FetchReply.Fetched;
+import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.NodeMeter;
+import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.Isolation;

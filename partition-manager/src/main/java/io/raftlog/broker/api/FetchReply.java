@@ -1,5 +1,6 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.log.AbortedTransaction;
 import io.raftlog.model.PartitionId;
 import java.util.List;

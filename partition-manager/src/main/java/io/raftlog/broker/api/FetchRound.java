@@ -1,6 +1,7 @@
 package io.raftlog.broker.api;
 
 import io.raftlog.broker.api.FetchReply.Fetched;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.partition.FetchResult;
 import io.raftlog.partition.Isolation;

@@ -1,5 +1,7 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.runtime.NodeMeter;
+
 /**
  * The handlers of all requests except those about consumer groups, for every protocol front.
  *

@@ -1,5 +1,7 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataReply;
 import io.raftlog.protocol.Refusal;

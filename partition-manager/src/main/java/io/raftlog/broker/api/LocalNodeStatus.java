@@ -1,6 +1,7 @@
 package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.liveness.PeerHealth;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica;
 import java.time.Duration;

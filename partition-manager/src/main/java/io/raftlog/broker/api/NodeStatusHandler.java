@@ -1,6 +1,9 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.liveness.PeerHealth;
+import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.broker.storage.LocalPartitions;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
 import java.time.Duration;

@@ -1,5 +1,6 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.log.StoredBatches;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,8 @@
 package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.liveness.ClusterClock;
+import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;
 import io.raftlog.partition.LocalPartition;

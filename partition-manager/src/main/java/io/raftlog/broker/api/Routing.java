@@ -1,5 +1,9 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.LeaderRedirect;
+import io.raftlog.broker.storage.LocalPartitions;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredNode;

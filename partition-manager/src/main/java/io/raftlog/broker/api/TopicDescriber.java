@@ -1,6 +1,7 @@
 package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.liveness.PartitionLeaders;
+import io.raftlog.broker.storage.LocalPartitions;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;

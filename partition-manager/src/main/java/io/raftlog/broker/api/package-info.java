@@ -1,6 +1,6 @@
 /**
  * One handler for each request, independent of the protocol it came by. What a request needs of the node is behind
- * small interfaces: {@link io.raftlog.broker.api.LocalPartitions}, {@link io.raftlog.broker.api.MetadataGroup}.
+ * small interfaces: {@link io.raftlog.broker.storage.LocalPartitions}, {@link io.raftlog.broker.cluster.MetadataGroup}.
  */
 @NullMarked
 package io.raftlog.broker.api;

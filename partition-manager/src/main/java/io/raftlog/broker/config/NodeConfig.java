@@ -2,9 +2,7 @@ package io.raftlog.broker.config;
 
 import static io.raftlog.broker.config.ConfigSource.broken;
 
-import io.raftlog.broker.cluster.liveness.LivenessSettings;
 import io.raftlog.broker.group.hosted.GroupSettings;
-import io.raftlog.broker.transaction.TransactionLimits;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.RaftLogPolicy;

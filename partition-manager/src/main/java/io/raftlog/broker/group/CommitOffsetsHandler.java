@@ -1,12 +1,12 @@
 package io.raftlog.broker.group;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.group.ConsumerGroupInfo.Description;
 import io.raftlog.broker.group.GroupHeartbeats.MemberEpoch;
 import io.raftlog.broker.group.GroupHeartbeats.Origin;
 import io.raftlog.broker.group.GroupOffsets.Commit;
 import io.raftlog.broker.group.GroupOffsets.Committed;
 import io.raftlog.broker.group.GroupOffsets.Offset;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.transaction.TransactionRequestHandler;
 import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.metadata.MetadataImage;

@@ -1,9 +1,9 @@
 package io.raftlog.broker.group;
 
-import io.raftlog.broker.api.Answer;
-import io.raftlog.broker.api.LeaderRedirect;
-import io.raftlog.broker.api.MetadataAccess;
 import io.raftlog.broker.api.ServingGate;
+import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.LeaderRedirect;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;

@@ -1,11 +1,11 @@
 package io.raftlog.broker.group;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.group.ConsumerGroupInfo.Description;
 import io.raftlog.broker.group.ConsumerGroupInfo.Member;
 import io.raftlog.broker.group.GroupHeartbeats.MemberEpoch;
 import io.raftlog.broker.group.GroupOffsets.AllOffsets;
 import io.raftlog.broker.group.GroupOffsets.Offset;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.transaction.MemberOfGroup;
 import io.raftlog.broker.transaction.TransactionRequestHandler;
 import io.raftlog.metadata.MetadataImage;

@@ -1,6 +1,6 @@
 package io.raftlog.broker.group;
 
-import io.raftlog.broker.api.Answer;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.MetadataCommand.AlterGroupConfigs;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.protocol.Refusal;

@@ -1,6 +1,5 @@
 package io.raftlog.broker.group;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.group.ConsumerGroupInfo.Description;
 import io.raftlog.broker.group.ConsumerGroupInfo.Listed;
 import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
@@ -12,6 +11,7 @@ import io.raftlog.broker.group.GroupOffsets.Commit;
 import io.raftlog.broker.group.GroupOffsets.Committed;
 import io.raftlog.broker.group.GroupOffsets.PastReset;
 import io.raftlog.broker.group.GroupOffsets.Reset;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.model.PartitionId;
 import java.time.Duration;
 import java.util.Collection;

@@ -1,7 +1,6 @@
 package io.raftlog.broker.group;
 
-import io.raftlog.broker.api.Answer;
-import io.raftlog.broker.api.OffsetPosition;
+import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.group.ConsumerGroupInfo.Description;
 import io.raftlog.broker.group.ConsumerGroupInfo.Listed;
 import io.raftlog.broker.group.ConsumerGroupInfo.Member;
@@ -9,6 +8,7 @@ import io.raftlog.broker.group.ConsumerGroupInfo.State;
 import io.raftlog.broker.group.GroupHeartbeats.Progress;
 import io.raftlog.broker.group.GroupOffsets.AllOffsets;
 import io.raftlog.broker.group.GroupOffsets.Offset;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.model.PartitionId;

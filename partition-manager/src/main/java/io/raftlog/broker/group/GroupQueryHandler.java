@@ -1,9 +1,9 @@
 package io.raftlog.broker.group;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.group.ConsumerGroupInfo.Description;
 import io.raftlog.broker.group.ConsumerGroupInfo.Listed;
 import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.MetadataImage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

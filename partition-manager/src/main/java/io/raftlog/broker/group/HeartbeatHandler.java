@@ -1,8 +1,8 @@
 package io.raftlog.broker.group;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.group.GroupHeartbeats.Heartbeat;
 import io.raftlog.broker.group.GroupHeartbeats.HeartbeatReply;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;

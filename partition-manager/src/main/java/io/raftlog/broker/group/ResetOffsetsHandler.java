@@ -1,7 +1,6 @@
 package io.raftlog.broker.group;
 
-import io.raftlog.broker.api.Answer;
-import io.raftlog.broker.api.OffsetPosition;
+import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.group.ConsumerGroupInfo.Description;
 import io.raftlog.broker.group.GroupHeartbeats.Origin;
 import io.raftlog.broker.group.GroupOffsets.AllOffsets;
@@ -9,6 +8,7 @@ import io.raftlog.broker.group.GroupOffsets.Committed;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.GroupOffsets.PastReset;
 import io.raftlog.broker.group.GroupOffsets.Reset;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica.TimedOffset;

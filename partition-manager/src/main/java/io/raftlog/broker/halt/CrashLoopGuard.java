@@ -13,7 +13,7 @@ import java.util.Optional;
  * each time its groups would need elections. If it halted because it could not apply an entry, once is enough: the
  * entry is still in the log.
  *
- * <p>A full disk does not count. It can be checked directly, see {@link io.raftlog.broker.space}.
+ * <p>A full disk does not count. It can be checked directly, see {@code DiskSpaceGuard}.
  */
 public final class CrashLoopGuard {
     static final int HALTS = 3;

@@ -1,11 +1,11 @@
 package io.raftlog.broker.metrics;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
 import io.raftlog.broker.group.GroupHandlers;
 import io.raftlog.broker.group.GroupLagHandler;
 import io.raftlog.broker.group.GroupLagHandler.Lag;
 import io.raftlog.broker.group.GroupLagHandler.NamedLag;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.common.Futures;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.raftlog.broker.metrics;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.api.ClusterStatus;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.api.LocalNodeStatus;
 import io.raftlog.broker.group.GroupHandlers;
 import io.raftlog.broker.listener.http.HttpAnswer;
-import io.raftlog.broker.space.DiskSpaceGuard;
+import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.storage.DiskSpaceGuard;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,11 +1,11 @@
 package io.raftlog.broker.metrics;
 
 import io.micrometer.core.instrument.Tags;
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.api.ClusterStatus;
 import io.raftlog.broker.api.LocalNodeStatus;
 import io.raftlog.broker.api.TopicStatus;
 import io.raftlog.broker.cluster.liveness.PeerHealth;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.NodeState;
 import java.util.Arrays;
 import java.util.HashMap;

@@ -1,6 +1,5 @@
 package io.raftlog.broker.runtime;
 
-import io.raftlog.broker.api.RequestTimer;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.record.RecordBatch;
 import java.util.concurrent.ExecutorService;

@@ -2,7 +2,6 @@ package io.raftlog.broker.storage;
 
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
-import io.raftlog.broker.space.OpenFileLimit;
 import io.raftlog.common.FileTree;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.PartitionId;

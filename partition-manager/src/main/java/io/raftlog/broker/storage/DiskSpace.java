@@ -1,11 +1,8 @@
 package io.raftlog.broker.storage;
 
-import io.raftlog.broker.api.StatusNotice;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
-import io.raftlog.broker.space.DiskSpaceGuard;
-import io.raftlog.broker.space.DiskUsage;
-import io.raftlog.broker.space.SpaceLimits;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.io.IOException;

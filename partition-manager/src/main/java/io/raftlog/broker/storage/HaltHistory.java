@@ -1,10 +1,10 @@
 package io.raftlog.broker.storage;
 
-import io.raftlog.broker.api.StatusNotice;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.halt.CrashLoopGuard;
 import io.raftlog.broker.halt.HaltNote;
 import io.raftlog.broker.halt.HaltNotes;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.io.IOException;

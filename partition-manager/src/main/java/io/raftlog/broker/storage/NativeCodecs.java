@@ -2,7 +2,7 @@ package io.raftlog.broker.storage;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.raftlog.broker.api.StatusNotice;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.common.FileTree;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.record.CodecUnavailableException;

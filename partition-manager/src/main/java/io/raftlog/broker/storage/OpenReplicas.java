@@ -1,6 +1,5 @@
 package io.raftlog.broker.storage;
 
-import io.raftlog.broker.api.LocalPartitions;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.LogMaintainer;

@@ -1,6 +1,6 @@
 package io.raftlog.broker.transaction;
 
-import io.raftlog.broker.api.MetadataGroup;
+import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataReply;

@@ -1,5 +1,6 @@
 package io.raftlog.broker.transaction;
 
+import io.raftlog.broker.config.TransactionLimits;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Phase;
 import io.raftlog.metadata.transaction.TransactionCommand;

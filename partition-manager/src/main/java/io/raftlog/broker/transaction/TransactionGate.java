@@ -1,8 +1,8 @@
 package io.raftlog.broker.transaction;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.api.ProduceHandler;
-import io.raftlog.broker.api.RequestTimer;
+import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Phase;

@@ -1,5 +1,6 @@
 package io.raftlog.broker.transaction;
 
+import io.raftlog.broker.config.TransactionLimits;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.transaction.Transactions;
 import io.raftlog.protocol.ErrorCode;

@@ -1,6 +1,6 @@
 package io.raftlog.broker.transaction;
 
-import io.raftlog.broker.api.LocalPartitions;
+import io.raftlog.broker.storage.LocalPartitions;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Phase;

@@ -1,7 +1,7 @@
 package io.raftlog.broker.transaction;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.api.InitProducerHandler;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Phase;
 import io.raftlog.metadata.transaction.TransactionCommand;

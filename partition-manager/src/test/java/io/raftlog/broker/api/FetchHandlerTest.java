@@ -2,6 +2,7 @@ package io.raftlog.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;

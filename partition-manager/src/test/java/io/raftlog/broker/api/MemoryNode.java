@@ -2,8 +2,14 @@ package io.raftlog.broker.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.cluster.liveness.PartitionLeaders;
+import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.NodeMeter;
+import io.raftlog.broker.runtime.RequestTimer;
+import io.raftlog.broker.storage.LocalPartitions;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataCodec;
 import io.raftlog.metadata.MetadataCommand;

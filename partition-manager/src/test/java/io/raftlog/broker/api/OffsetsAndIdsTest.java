@@ -2,6 +2,7 @@ package io.raftlog.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
 import io.raftlog.protocol.ErrorCode;

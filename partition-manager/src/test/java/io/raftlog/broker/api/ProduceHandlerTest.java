@@ -3,6 +3,7 @@ package io.raftlog.broker.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.RegisteredTopic;

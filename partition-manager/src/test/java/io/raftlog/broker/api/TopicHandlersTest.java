@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.api.AlterTopicHandler.TopicChange;
 import io.raftlog.broker.api.CreateTopicHandler.NewTopic;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;

@@ -2,7 +2,7 @@ package io.raftlog.broker.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.api.MetadataGroup;
+import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataReply;
 import io.raftlog.metadata.transaction.TransactionCommand;

@@ -2,6 +2,7 @@ package io.raftlog.broker.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.config.TransactionLimits;
 import io.raftlog.metadata.transaction.Transaction.Phase;
 import io.raftlog.metadata.transaction.TransactionCommand;
 import io.raftlog.metadata.transaction.TransactionCommand.Begin;

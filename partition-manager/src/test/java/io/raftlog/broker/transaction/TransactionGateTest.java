@@ -2,8 +2,8 @@ package io.raftlog.broker.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.api.Answer;
-import io.raftlog.broker.api.MetadataGroup;
+import io.raftlog.broker.cluster.MetadataGroup;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.MemoryGroupLog;
 import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataReply;

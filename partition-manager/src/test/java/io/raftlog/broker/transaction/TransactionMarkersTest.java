@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.api.MemoryPartition;
-import io.raftlog.broker.api.MetadataGroup;
+import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.metadata.MemoryGroupLog;
 import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataReply;

@@ -1,6 +1,6 @@
 package io.raftlog.broker.cluster.leadership;
 
-import io.raftlog.broker.space.OpenFileLimit;
+import io.raftlog.broker.storage.OpenFileLimit;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.RaftGroupMembership;
 import io.raftlog.raft.RaftGroupStatus;

@@ -2,6 +2,7 @@ package io.raftlog.broker.cluster.liveness;
 
 import io.raftlog.broker.cluster.liveness.PreVoteRequest.Candidacy;
 import io.raftlog.broker.cluster.liveness.PreVoteResponse.PreVote;
+import io.raftlog.broker.config.LivenessSettings;
 import io.raftlog.raft.ElectionTimeoutMargin;
 import io.raftlog.raft.EntryPosition;
 import java.util.ArrayList;

@@ -2,6 +2,7 @@ package io.raftlog.broker.cluster.liveness;
 
 import io.raftlog.broker.cluster.liveness.PeerHeartbeats.PeerSignal;
 import io.raftlog.broker.cluster.liveness.PreVoteRequest.Candidacy;
+import io.raftlog.broker.config.LivenessSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,7 @@
 package io.raftlog.broker.cluster.liveness;
 
+import io.raftlog.broker.config.LivenessSettings;
+
 /**
  * The state of the heartbeat stream from one node.
  *

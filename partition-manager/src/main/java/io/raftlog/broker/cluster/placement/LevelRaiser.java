@@ -1,6 +1,6 @@
 package io.raftlog.broker.cluster.placement;
 
-import io.raftlog.broker.api.NodeLevels;
+import io.raftlog.broker.cluster.NodeLevels;
 import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataImage;
 import java.time.Duration;

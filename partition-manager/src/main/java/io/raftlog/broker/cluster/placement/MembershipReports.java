@@ -1,6 +1,6 @@
 package io.raftlog.broker.cluster.placement;
 
-import io.raftlog.broker.api.MetadataGroup;
+import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.metadata.MembershipCommand;
 import io.raftlog.metadata.MetadataReply;
 import org.slf4j.Logger;

@@ -1,7 +1,7 @@
 package io.raftlog.broker.cluster.placement;
 
-import io.raftlog.broker.api.StatusNotice;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.Reassignment;
 import io.raftlog.model.PartitionId;

@@ -1,6 +1,6 @@
 package io.raftlog.broker.cluster.placement;
 
-import io.raftlog.broker.api.MetadataGroup;
+import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.LatestMetadata;

@@ -1,7 +1,7 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.broker.api.RequestTimer;
-import io.raftlog.broker.api.StatusNotice;
+import io.raftlog.broker.runtime.RequestTimer;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.metadata.GroupLog;
 import io.raftlog.metadata.GroupLogImage;
 import io.raftlog.metadata.LatestMetadata;

@@ -1,8 +1,5 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.broker.api.Answer;
-import io.raftlog.broker.api.RequestTimer;
-import io.raftlog.broker.api.StatusNotice;
 import io.raftlog.broker.group.ConsumerGroupInfo.Description;
 import io.raftlog.broker.group.ConsumerGroupInfo.Listed;
 import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
@@ -17,6 +14,9 @@ import io.raftlog.broker.group.GroupOffsets.Committed;
 import io.raftlog.broker.group.GroupOffsets.PastReset;
 import io.raftlog.broker.group.GroupOffsets.Reset;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
+import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.RequestTimer;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.GroupLog;

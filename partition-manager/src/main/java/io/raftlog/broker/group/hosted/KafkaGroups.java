@@ -1,8 +1,8 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.group.ConsumerGroupInfo.Cause;
 import io.raftlog.broker.group.hosted.RebalanceHistory.Trigger;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.LatestMetadata;

@@ -9,7 +9,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import io.raftlog.broker.api.NodeMeter;
+import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.Error;
 import java.util.List;

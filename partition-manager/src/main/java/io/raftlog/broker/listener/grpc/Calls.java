@@ -1,7 +1,7 @@
 package io.raftlog.broker.listener.grpc;
 
 import io.grpc.stub.StreamObserver;
-import io.raftlog.broker.api.Answer;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.common.Futures;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;

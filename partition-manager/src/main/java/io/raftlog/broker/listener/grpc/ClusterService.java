@@ -2,15 +2,15 @@ package io.raftlog.broker.listener.grpc;
 
 import io.grpc.stub.StreamObserver;
 import io.raftlog.broker.api.AlterTopicHandler.TopicChange;
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.api.ClusterStatus;
 import io.raftlog.broker.api.CompactionHandler;
 import io.raftlog.broker.api.CreateTopicHandler.NewTopic;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.api.LocalNodeStatus;
-import io.raftlog.broker.api.StatusNotice;
 import io.raftlog.broker.api.TopicStatus;
 import io.raftlog.broker.cluster.liveness.PeerHealth;
+import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.format.Format;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.protocol.v1.AlterTopicRequest;

@@ -1,9 +1,9 @@
 package io.raftlog.broker.listener.grpc;
 
 import com.google.protobuf.ByteString;
-import io.raftlog.broker.api.Answer;
-import io.raftlog.broker.api.LeaderRedirect;
 import io.raftlog.broker.api.TopicStatus;
+import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.LeaderRedirect;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;

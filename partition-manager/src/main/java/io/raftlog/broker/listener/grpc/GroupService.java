@@ -1,8 +1,7 @@
 package io.raftlog.broker.listener.grpc;
 
 import io.grpc.stub.StreamObserver;
-import io.raftlog.broker.api.Answer;
-import io.raftlog.broker.api.OffsetPosition;
+import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.group.CommitOffsetsHandler;
 import io.raftlog.broker.group.FetchOffsetsHandler.Fetched;
 import io.raftlog.broker.group.GroupHandlers;
@@ -14,6 +13,7 @@ import io.raftlog.broker.group.GroupOffsets.Committed;
 import io.raftlog.broker.group.ResetOffsetsHandler.Plan;
 import io.raftlog.broker.group.ResetOffsetsHandler.Selected;
 import io.raftlog.broker.group.ResetOffsetsHandler.Target;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.v1.AwaitGroupNewsRequest;

@@ -1,7 +1,6 @@
 package io.raftlog.broker.listener.grpc;
 
 import com.google.protobuf.ByteString;
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.group.ConsumerGroupInfo;
 import io.raftlog.broker.group.ConsumerGroupInfo.Description;
 import io.raftlog.broker.group.GroupHeartbeats.MemberEpoch;
@@ -11,6 +10,7 @@ import io.raftlog.broker.group.GroupLagHandler.Lag;
 import io.raftlog.broker.group.GroupLagHandler.NamedLag;
 import io.raftlog.broker.group.GroupLagHandler.PartitionLag;
 import io.raftlog.broker.group.ResetOffsetsHandler.Move;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;

@@ -1,14 +1,14 @@
 package io.raftlog.broker.listener.grpc;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.api.FetchHandler;
 import io.raftlog.broker.api.FetchReply;
 import io.raftlog.broker.api.FetchRequest.Target;
-import io.raftlog.broker.api.LeaderRedirect;
 import io.raftlog.broker.api.ListOffsetsHandler;
-import io.raftlog.broker.api.OffsetPosition;
-import io.raftlog.broker.api.RequestTimer;
+import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.group.LeaderQueries;
+import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.LeaderRedirect;
+import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.model.NodeAddress;

@@ -1,10 +1,10 @@
 package io.raftlog.broker.listener.grpc;
 
 import io.raftlog.broker.api.MetadataQuorum;
-import io.raftlog.broker.api.RequestTimer;
 import io.raftlog.broker.cluster.liveness.PeerLinks;
 import io.raftlog.broker.cluster.liveness.PreVoteRequest;
 import io.raftlog.broker.cluster.liveness.PreVoteResponse;
+import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
 import java.time.Duration;

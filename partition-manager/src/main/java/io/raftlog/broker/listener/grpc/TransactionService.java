@@ -1,7 +1,7 @@
 package io.raftlog.broker.listener.grpc;
 
 import io.grpc.stub.StreamObserver;
-import io.raftlog.broker.api.Answer;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.transaction.MemberOfGroup;
 import io.raftlog.broker.transaction.TransactionRequestHandler;
 import io.raftlog.broker.transaction.TransactionalProducer;

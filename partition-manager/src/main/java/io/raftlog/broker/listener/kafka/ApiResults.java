@@ -1,6 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.Answer;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.common.Futures;
 import io.raftlog.protocol.Refusal;
 import java.util.List;

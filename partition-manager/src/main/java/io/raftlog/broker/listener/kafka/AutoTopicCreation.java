@@ -1,8 +1,8 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.api.CreateTopicHandler.NewTopic;
 import io.raftlog.broker.api.TopicStatus;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;

@@ -1,9 +1,9 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.api.FetchReply;
 import io.raftlog.broker.api.FetchReply.Fetched;
 import io.raftlog.broker.api.FetchRequest.Target;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.EpochEnd;

@@ -1,7 +1,7 @@
 package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.AppendOrder;
-import io.raftlog.broker.api.NodeMeter;
+import io.raftlog.broker.runtime.NodeMeter;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;

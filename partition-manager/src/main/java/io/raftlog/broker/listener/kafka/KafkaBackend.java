@@ -1,12 +1,12 @@
 package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.Handlers;
-import io.raftlog.broker.api.LocalPartitions;
-import io.raftlog.broker.api.MetadataAccess;
-import io.raftlog.broker.api.RequestTimer;
+import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.group.hosted.KafkaGroups;
+import io.raftlog.broker.runtime.RequestTimer;
+import io.raftlog.broker.storage.LocalPartitions;
 import io.raftlog.broker.transaction.TransactionHandlers;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;

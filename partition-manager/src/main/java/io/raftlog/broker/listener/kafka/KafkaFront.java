@@ -10,7 +10,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftlog.broker.config.NodeConfig.KafkaConnections;
 import io.raftlog.broker.listener.network.BoundedAcceptor;
-import io.raftlog.broker.space.OpenFileLimit;
+import io.raftlog.broker.storage.OpenFileLimit;
 import io.raftlog.model.NodeAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -1,7 +1,7 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.Answer;
-import io.raftlog.broker.space.DiskUsage;
+import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.storage.DiskUsage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;

@@ -1,7 +1,7 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.Answer;
-import io.raftlog.broker.api.OffsetPosition;
+import io.raftlog.broker.cluster.OffsetPosition;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.EpochEnd;
 import io.raftlog.partition.Isolation;

@@ -1,9 +1,9 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.api.AppendOrder;
 import io.raftlog.broker.listener.kafka.KafkaApis.Asked;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Leader;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.transaction.TransactionGate;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;

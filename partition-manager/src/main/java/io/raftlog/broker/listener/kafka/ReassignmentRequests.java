@@ -1,9 +1,9 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.api.MembershipHandler;
 import io.raftlog.broker.api.NodeStateRequest;
 import io.raftlog.broker.api.ReplicaMoveStatus;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.protocol.ErrorCode;

@@ -1,6 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.Answer;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.transaction.TransactionHandlers;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Phase;

@@ -3,6 +3,7 @@ package io.raftlog.broker.cluster.liveness;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.cluster.liveness.PreVoteResponse.PreVote;
+import io.raftlog.broker.config.LivenessSettings;
 import io.raftlog.raft.EntryPosition;
 import java.time.Duration;
 import java.util.Collections;

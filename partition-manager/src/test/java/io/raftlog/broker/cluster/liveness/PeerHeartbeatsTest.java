@@ -3,6 +3,7 @@ package io.raftlog.broker.cluster.liveness;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.cluster.liveness.PeerHeartbeats.PeerSignal;
+import io.raftlog.broker.config.LivenessSettings;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

@@ -1,5 +1,6 @@
 package io.raftlog.broker.cluster.liveness;
 
+import io.raftlog.broker.config.LivenessSettings;
 import io.raftlog.raft.EntryPosition;
 import java.time.Duration;
 import java.util.ArrayList;

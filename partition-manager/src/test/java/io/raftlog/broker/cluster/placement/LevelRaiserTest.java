@@ -3,7 +3,7 @@ package io.raftlog.broker.cluster.placement;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.MemoryMetadata;
-import io.raftlog.broker.api.NodeLevels;
+import io.raftlog.broker.cluster.NodeLevels;
 import io.raftlog.metadata.MetadataCommand.RaiseLevel;
 import java.util.HashMap;
 import java.util.Map;

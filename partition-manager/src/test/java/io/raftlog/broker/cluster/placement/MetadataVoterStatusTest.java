@@ -2,8 +2,8 @@ package io.raftlog.broker.cluster.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.api.StatusNotice;
 import io.raftlog.broker.cluster.leadership.MemoryGroups;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataState;
 import io.raftlog.model.NodeAddress;

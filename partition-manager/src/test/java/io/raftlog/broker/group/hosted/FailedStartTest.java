@@ -2,7 +2,7 @@ package io.raftlog.broker.group.hosted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.api.StatusNotice;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.protocol.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,12 +5,12 @@ import static io.raftlog.broker.group.hosted.SimulatedGroups.ORIGIN;
 import static io.raftlog.broker.group.hosted.SimulatedGroups.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.group.ConsumerGroupInfo.Listed;
 import io.raftlog.broker.group.GroupHeartbeats;
 import io.raftlog.broker.group.GroupOffsets.Commit;
 import io.raftlog.broker.group.GroupOffsets.Committed;
 import io.raftlog.broker.group.GroupOffsets.Offset;
+import io.raftlog.broker.runtime.Answer;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -2,7 +2,6 @@ package io.raftlog.broker.group.hosted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.group.ConsumerGroupInfo.Listed;
 import io.raftlog.broker.group.GroupHeartbeats;
 import io.raftlog.broker.group.GroupHeartbeats.Activity;
@@ -13,6 +12,7 @@ import io.raftlog.broker.group.GroupOffsets.Commit;
 import io.raftlog.broker.group.GroupOffsets.Committed;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.GroupOffsets.Reset;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;

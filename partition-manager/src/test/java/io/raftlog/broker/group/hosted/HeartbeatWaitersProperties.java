@@ -2,9 +2,9 @@ package io.raftlog.broker.group.hosted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.group.ConsumerGroupInfo;
 import io.raftlog.broker.group.GroupHeartbeats;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.model.PartitionId;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -3,13 +3,13 @@ package io.raftlog.broker.group.hosted;
 import static io.raftlog.broker.group.hosted.SimulatedGroups.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.group.ConsumerGroupInfo.Cause;
 import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
 import io.raftlog.broker.group.GroupHeartbeats;
 import io.raftlog.broker.group.GroupHeartbeats.Activity;
 import io.raftlog.broker.group.GroupHeartbeats.HeartbeatReply;
 import io.raftlog.broker.group.GroupOffsets.Committed;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import java.util.Set;

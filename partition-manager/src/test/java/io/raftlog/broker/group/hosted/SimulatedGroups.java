@@ -1,6 +1,5 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.group.ConsumerGroupInfo.Description;
 import io.raftlog.broker.group.GroupHeartbeats;
 import io.raftlog.broker.group.GroupHeartbeats.Activity;
@@ -13,6 +12,7 @@ import io.raftlog.broker.group.GroupOffsets.AllOffsets;
 import io.raftlog.broker.group.GroupOffsets.Commit;
 import io.raftlog.broker.group.GroupOffsets.Committed;
 import io.raftlog.broker.group.GroupOffsets.Offset;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.GroupLog;
 import io.raftlog.metadata.MemoryGroupLog;
 import io.raftlog.model.PartitionId;

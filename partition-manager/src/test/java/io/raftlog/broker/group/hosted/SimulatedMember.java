@@ -1,10 +1,10 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.group.GroupHeartbeats;
 import io.raftlog.broker.group.GroupHeartbeats.Activity;
 import io.raftlog.broker.group.GroupHeartbeats.HeartbeatReply;
 import io.raftlog.broker.group.GroupHeartbeats.MemberEpoch;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;

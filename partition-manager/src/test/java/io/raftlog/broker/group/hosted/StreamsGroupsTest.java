@@ -4,11 +4,11 @@ import static io.raftlog.broker.group.hosted.SimulatedGroups.GROUP;
 import static io.raftlog.broker.group.hosted.SimulatedGroups.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.api.Answer;
 import io.raftlog.broker.group.ConsumerGroupInfo.Cause;
 import io.raftlog.broker.group.ConsumerGroupInfo.Listed;
 import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
 import io.raftlog.broker.group.ConsumerGroupInfo.State;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.MetadataCommand.AlterGroupConfigs;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;

@@ -1,4 +1,4 @@
-package io.raftlog.broker.space;
+package io.raftlog.broker.storage;
 
 import java.io.IOException;
 import java.nio.file.FileStore;

@@ -1,4 +1,4 @@
-package io.raftlog.broker.space;
+package io.raftlog.broker.storage;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.raftlog.broker.config.NodeStartException;

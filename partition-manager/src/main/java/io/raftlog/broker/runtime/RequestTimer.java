@@ -1,4 +1,4 @@
-package io.raftlog.broker.api;
+package io.raftlog.broker.runtime;
 
 import java.time.Duration;
 

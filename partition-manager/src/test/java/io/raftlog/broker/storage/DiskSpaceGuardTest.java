@@ -1,4 +1,4 @@
-package io.raftlog.broker.space;
+package io.raftlog.broker.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.raftlog.broker.space;
+package io.raftlog.broker.storage;
 
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;

@@ -1,4 +1,4 @@
-package io.raftlog.broker.cluster.liveness;
+package io.raftlog.broker.config;
 
 import java.time.Duration;
 
@@ -12,7 +12,7 @@ import java.time.Duration;
  */
 public record LivenessSettings(Duration heartbeatInterval, Duration suspectAfter) {
     /** How often the detector runs. */
-    static final Duration TICK = Duration.ofMillis(25);
+    public static final Duration TICK = Duration.ofMillis(25);
 
     /** Raft entries of a dead leader may still be in the receive buffers when its connection has closed. */
     private static final long SETTLE_MS = 20;
@@ -36,26 +36,26 @@ public record LivenessSettings(Duration heartbeatInterval, Duration suspectAfter
         }
     }
 
-    long silenceMs() {
+    public long silenceMs() {
         return suspectAfter.toMillis();
     }
 
     /** How long a broken stream may take to be opened again. */
-    long redialMs() {
+    public long redialMs() {
         return 2 * heartbeatInterval.toMillis();
     }
 
     /** For how long a Raft log must not have grown before it is compared with others. */
-    long settleMs() {
+    public long settleMs() {
         return SETTLE_MS;
     }
 
     /** How long to wait for an election, of this node or of a better candidate, before trying again. */
-    long electionTimeoutMs() {
+    public long electionTimeoutMs() {
         return PATIENCE_MS;
     }
 
-    long askAgainMs() {
+    public long askAgainMs() {
         return ASK_AGAIN_MS;
     }
 }

@@ -1,4 +1,4 @@
-package io.raftlog.broker.api;
+package io.raftlog.broker.cluster;
 
 import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataImage;
@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
  */
 public record NodeLevels(IntUnaryOperator newest) {
     /** The registered nodes that can do this level. */
-    Set<Integer> able(MetadataImage image, int level) {
+    public Set<Integer> able(MetadataImage image, int level) {
         return image.nodes().keySet().stream()
                 .filter(node -> newest.applyAsInt(node) >= level)
                 .collect(Collectors.toUnmodifiableSet());

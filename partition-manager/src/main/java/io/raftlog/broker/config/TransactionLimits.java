@@ -1,4 +1,4 @@
-package io.raftlog.broker.transaction;
+package io.raftlog.broker.config;
 
 import java.time.Duration;
 

@@ -1,4 +1,4 @@
-package io.raftlog.broker.storage;
+package io.raftlog.broker;
 
 import io.raftlog.broker.listener.grpc.GrpcSeedSource;
 import io.raftlog.broker.listener.grpc.SeedService;

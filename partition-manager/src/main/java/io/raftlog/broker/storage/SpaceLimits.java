@@ -1,4 +1,4 @@
-package io.raftlog.broker.space;
+package io.raftlog.broker.storage;
 
 /**
  * Limits of free disk space.

@@ -1,5 +1,7 @@
-package io.raftlog.broker.api;
+package io.raftlog.broker.cluster;
 
+import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataCommand;
@@ -99,7 +101,7 @@ public final class MetadataAccess {
     }
 
     /** The answer of the metadata group, without waiting for this node's image. */
-    CompletableFuture<Answer<MetadataReply>> propose(MetadataCommand command) {
+    public CompletableFuture<Answer<MetadataReply>> propose(MetadataCommand command) {
         return group.propose(command)
                 .handleAsync(
                         (reply, failure) -> {
@@ -140,7 +142,7 @@ public final class MetadataAccess {
     }
 
     /** What a change would result in, computed on a copy of the up-to-date state. */
-    CompletableFuture<Answer<MetadataImage>> dryRun(MetadataCommand command) {
+    public CompletableFuture<Answer<MetadataImage>> dryRun(MetadataCommand command) {
         return freshImage()
                 .thenApply(fresh -> fresh instanceof Answer.Given<MetadataImage> image
                         ? tryOn(new MetadataState(image.value()), command)

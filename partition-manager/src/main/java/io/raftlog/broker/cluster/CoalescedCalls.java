@@ -1,5 +1,6 @@
-package io.raftlog.broker.api;
+package io.raftlog.broker.cluster;
 
+import io.raftlog.broker.runtime.RequestTimer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
