@@ -102,7 +102,7 @@
 - subject: batches that follow one refused for a passing reason, such as an election or a full disk
   kafka: takes them once the reason has passed, so that the retry lands behind them
   raftlog: refuses them too, until the producer has paused for 50 ms
-  reason: producers without idempotence keep their order ([056](decisions/056-back-pressure-not-refusal.md))
+  reason: producers without idempotence keep their order ([design](design/kafka-listener.md#request-order))
 
 - subject: a partition that is named twice in one `Produce` request
   kafka: appends the last batch, drops the other, and reports success
@@ -169,7 +169,7 @@
 - subject: a Metadata request that creates a topic
   kafka: answers that the topic is unknown; the client asks again
   raftlog: answers with the topic and its leaders
-  reason: it waits for the leaders anyway ([059](decisions/059-new-partitions-have-their-preferred-leaders.md))
+  reason: it waits for the leaders anyway ([design](design/kafka-listener.md#leaders-in-metadata))
   matches:
     - {api: Metadata, request: 'allowAutoTopicCreation=true|^Metadata v[0-3] ', field: 'topics\[[^]]*].errorCode', kafka: UNKNOWN_TOPIC_OR_PARTITION, raftlog: NONE, diverges: true}
 
@@ -186,7 +186,7 @@
 - subject: "`min.insync.replicas`"
   kafka: is 1 by default, and can be all replicas
   raftlog: is a majority, whatever it says. A value that asks for more replicas is refused
-  reason: Raft commits with a majority ([058](decisions/058-a-setting-is-refused-only-for-a-false-promise.md))
+  reason: Raft commits with a majority ([design](design/kafka-listener.md#topic-settings))
   matches:
     - {api: CreateTopics|DescribeConfigs, field: '.*configs\[min.insync.replicas].configSource', kafka: '3', raftlog: '5'}
     - {api: DescribeConfigs, field: '.*configs\[min.insync.replicas].synonyms\[.*'}
@@ -232,7 +232,7 @@
 - subject: feature levels
   kafka: supports ranges of them, which `kafka-features` moves in
   raftlog: has one level each of `metadata.version` (that of Kafka 4.3), `group.version`, `streams.version` and `transaction.version`
-  reason: raftlog's own formats follow the [cluster level](upgrades.md)
+  reason: raftlog's own formats follow the [cluster level](operations.md#upgrade)
   matches:
     - {api: ApiVersions, field: 'finalizedFeaturesEpoch|supportedFeatures\[[^]]*].minVersion'}
     - {api: ApiVersions, field: '(supported|finalized)Features\[(kraft|share|eligible.leader.replicas).version]', raftlog: absent}
@@ -288,7 +288,7 @@
 - subject: committed offsets of a group without members
   kafka: are deleted after `offsets.retention.minutes`
   raftlog: are kept at least that long, and afterwards until another group needs the room. The retention in a commit (versions 2 to 4) has no effect
-  reason: an application that was stopped for a week must not skip records ([decision 061](decisions/061-idle-groups-make-room.md))
+  reason: an application that was stopped for a week must not skip records ([design](design/groups.md#limits-and-eviction))
 
 - subject: number of groups, committed offsets and members
   kafka: has no limit
@@ -305,7 +305,7 @@
 - subject: coordinators of groups
   kafka: are spread over the brokers
   raftlog: one node coordinates all groups
-  reason: groups are in the metadata group ([decision 015](decisions/015-kafkas-group-coordinator-hosted.md))
+  reason: groups are in the metadata group ([design](design/groups.md))
 
 # Producers and transactions
 
@@ -322,24 +322,24 @@
 - subject: unused transactional ids
   kafka: keeps all for seven days
   raftlog: keeps them as long, within `transactional.ids.max.bytes`, which is about 220,000 ids by default. Beyond it, the Flink job with the most ids loses its oldest
-  reason: every node has them in its heap ([063](decisions/063-which-transactional-ids-are-forgotten.md))
+  reason: every node has them in its heap ([design](design/transactions.md#expiration))
 
 - subject: producers of a partition
   kafka: remembers any number, each for a day
   raftlog: remembers `partition.max.producers`, 250,000 by default, and refuses more. With more than 8,192, idle ones expire after 15 minutes
-  reason: they are in the heap and in each checkpoint ([022](decisions/022-idle-producers-expire.md))
+  reason: they are in the heap and in each checkpoint ([design](design/write-path.md#producer-state))
 
 - subject: a producer that a partition does not know, with a sequence above 0
   kafka: takes the batch
   raftlog: answers `NOT_ENOUGH_REPLICAS`, and takes the retry of the producer's earliest batch
-  reason: the batch may have overtaken an earlier one ([062](decisions/062-an-unknown-producer-resumes-with-a-retry.md))
+  reason: the batch may have overtaken an earlier one ([design](design/kafka-listener.md#unknown-producers))
   matches:
     - {api: Produce, request: 'baseSequence=[1-9]', field: '.*\.errorCode', kafka: NONE|OUT_OF_ORDER_SEQUENCE_NUMBER, raftlog: NOT_ENOUGH_REPLICAS, diverges: true}
 
 - subject: transaction markers
   kafka: have no header
   raftlog: have the header `raftlog.transaction`. Clients do not pass markers on
-  reason: it says where the transaction began ([047](decisions/047-a-marker-says-where-its-transaction-began.md))
+  reason: it says where the transaction began ([design](design/transactions.md#in-the-partition))
   matches:
     - {api: Fetch, field: '.*\.headers', kafka: '\[]', raftlog: '\[raftlog\.transaction=.*'}
 
@@ -368,7 +368,7 @@
 - subject: a producer whose open transaction was aborted by its successor
   kafka: lets it take the next epoch until the successor has asked again
   raftlog: fences it at once
-  reason: a producer that was replaced must not go on ([048](decisions/048-transactions-are-decided-in-the-metadata-group.md))
+  reason: a producer that was replaced must not go on ([design](design/transactions.md#the-coordinator))
   matches:
     - {api: EndTxn, request: '^EndTxn v5 ', field: errorCode, kafka: NONE|INVALID_TXN_STATE, raftlog: PRODUCER_FENCED, diverges: true}
     - {api: InitProducerId, request: 'producerEpoch=\d', field: errorCode, kafka: NONE, raftlog: PRODUCER_FENCED|INVALID_PRODUCER_EPOCH, diverges: true}
