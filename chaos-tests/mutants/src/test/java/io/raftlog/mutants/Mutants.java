@@ -231,9 +231,9 @@ final class Mutants {
             new Mutant(
                     "M14-poll",
                     "what a poll gives is committed before the application is done with it",
-                    List.of(in(SDK + "PollProcessing", "processed")
+                    List.of(in(SDK + "internal.PollProcessing", "processed")
                             .whole()
-                            .becomes(SDK + "ClientBugs#processedWhenDelivered")),
+                            .becomes(SDK + "internal.ClientBugs#processedWhenDelivered")),
                     new Detector(
                             CLIENT,
                             SDK + "GroupConsumerTest",

@@ -4,6 +4,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyO
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -152,7 +153,12 @@ class ArchitectureRules {
 
     @Test
     void packagesFormNoCycle() {
-        slices().matching("io.raftlog.(**)").should().beFreeOfCycles().check(PRODUCTION);
+        slices().matching("io.raftlog.(**)")
+                .should()
+                .beFreeOfCycles()
+                // The SDK's entry point has to create its implementation.
+                .ignoreDependency(simpleName("RaftlogClient"), simpleName("RoutedClient"))
+                .check(PRODUCTION);
     }
 
     @Test
@@ -190,6 +196,33 @@ class ArchitectureRules {
                 .should()
                 .dependOnClassesThat(
                         resideInAPackage(parent + "..").and(DescribedPredicate.not(resideInAnyPackage(open))))
+                .check(PRODUCTION);
+    }
+
+    @Test
+    void thePublicClientHoldsOnlyPublicTypes() {
+        classes()
+                .that()
+                .resideInAnyPackage(PUBLIC_CLIENT)
+                .and()
+                .areTopLevelClasses()
+                .and()
+                .doNotHaveSimpleName("package-info")
+                .should()
+                .bePublic()
+                .check(PRODUCTION);
+    }
+
+    @Test
+    void onlyTheEntryPointOfThePublicClientKnowsItsImplementation() {
+        noClasses()
+                .that()
+                .resideInAnyPackage(PUBLIC_CLIENT)
+                .and()
+                .doNotHaveSimpleName("RaftlogClient")
+                .should()
+                .dependOnClassesThat(resideInAPackage("io.raftlog.client..")
+                        .and(DescribedPredicate.not(resideInAnyPackage(PUBLIC_CLIENT))))
                 .check(PRODUCTION);
     }
 

@@ -1,5 +1,6 @@
 package io.raftlog.client;
 
+import io.raftlog.common.Durations;
 import io.raftlog.model.NodeAddress;
 import java.time.Duration;
 import java.util.Arrays;

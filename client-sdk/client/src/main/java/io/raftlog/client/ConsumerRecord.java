@@ -20,7 +20,9 @@ public final class ConsumerRecord<K, V> {
     private final Serde<K> keys;
     private final Serde<V> values;
 
-    ConsumerRecord(TopicPartition topicPartition, Record record, int leaderEpoch, Serde<K> keys, Serde<V> values) {
+    /** Consumers create records. An application needs this only to test its handlers. */
+    public ConsumerRecord(
+            TopicPartition topicPartition, Record record, int leaderEpoch, Serde<K> keys, Serde<V> values) {
         this.topicPartition = topicPartition;
         this.record = record;
         this.leaderEpoch = leaderEpoch;

@@ -1,7 +1,5 @@
 package io.raftlog.client;
 
-import io.raftlog.record.RecordHeader;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Objects;
@@ -42,10 +40,6 @@ public final class Header {
     /** The value decoded as UTF-8. Invalid bytes become replacement characters. */
     public @Nullable String valueAsString() {
         return value == null ? null : new String(value, StandardCharsets.UTF_8);
-    }
-
-    RecordHeader toRecordHeader() {
-        return new RecordHeader(key, value == null ? null : ByteBuffer.wrap(value));
     }
 
     @Override

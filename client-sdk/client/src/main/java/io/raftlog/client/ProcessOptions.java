@@ -1,5 +1,6 @@
 package io.raftlog.client;
 
+import io.raftlog.common.Durations;
 import java.time.Duration;
 
 /**

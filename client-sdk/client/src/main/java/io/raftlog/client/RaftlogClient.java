@@ -2,6 +2,7 @@ package io.raftlog.client;
 
 import io.raftlog.client.admin.Admin;
 import io.raftlog.client.error.RefusedException;
+import io.raftlog.client.internal.RoutedClient;
 
 /**
  * A connection to a cluster. One client is enough for an application: its producers, consumers and admin share one

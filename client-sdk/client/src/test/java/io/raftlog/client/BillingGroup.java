@@ -2,6 +2,7 @@ package io.raftlog.client;
 
 import io.raftlog.client.fake.FakeCluster;
 import io.raftlog.client.fake.ModelCoordinator;
+import io.raftlog.client.internal.RoutedClient;
 import io.raftlog.model.PartitionId;
 import java.time.Duration;
 import java.util.HashMap;

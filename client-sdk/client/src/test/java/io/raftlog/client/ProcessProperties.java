@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftlog.client.fake.FakeCluster;
 import io.raftlog.client.fake.FakePartition;
 import io.raftlog.client.fake.ModelCoordinator;
+import io.raftlog.client.internal.RoutedClient;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.ProduceResponse;

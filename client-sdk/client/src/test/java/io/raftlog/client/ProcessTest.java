@@ -8,6 +8,7 @@ import io.raftlog.client.error.HandlerFailedException;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.client.fake.FakeCluster;
 import io.raftlog.client.fake.ModelCoordinator;
+import io.raftlog.client.internal.RoutedClient;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;

@@ -1,6 +1,7 @@
 package io.raftlog.common;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -21,18 +22,24 @@ public final class Futures {
         return cause;
     }
 
-    /** The results for all items, in their order. Each batch begins when the one before is complete; a failure ends all. */
+    /** The results of all futures, in their order. Completes when all of them have, and fails if any of them has. */
+    public static <T> CompletableFuture<List<T>> all(Collection<CompletableFuture<T>> futures) {
+        return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
+                .thenApply(done -> futures.stream().map(CompletableFuture::join).toList());
+    }
+
+    /**
+     * Applies the action to all items, {@code batchSize} at a time, and returns the results in their order. No further
+     * batch starts after a failure.
+     */
     public static <T, R> CompletableFuture<List<R>> inBatches(
             List<T> items, int batchSize, Function<T, CompletableFuture<R>> action) {
         List<R> results = new ArrayList<>();
         CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
         for (int from = 0; from < items.size(); from += batchSize) {
             List<T> batch = items.subList(from, Math.min(items.size(), from + batchSize));
-            done = done.thenCompose(before -> {
-                List<CompletableFuture<R>> started = batch.stream().map(action).toList();
-                return CompletableFuture.allOf(started.toArray(CompletableFuture[]::new))
-                        .thenRun(() -> started.forEach(one -> results.add(one.join())));
-            });
+            done = done.thenCompose(previous -> all(batch.stream().map(action).toList()))
+                    .thenAccept(results::addAll);
         }
         return done.thenApply(all -> List.copyOf(results));
     }

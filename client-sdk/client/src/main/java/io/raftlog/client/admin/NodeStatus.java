@@ -1,7 +1,5 @@
 package io.raftlog.client.admin;
 
-import io.raftlog.client.routing.CachedCluster;
-import io.raftlog.protocol.v1.GetNodeStatusResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
@@ -42,35 +40,6 @@ public record NodeStatus(
         notices = List.copyOf(notices);
         peers = List.copyOf(peers);
         quarantined = List.copyOf(quarantined);
-    }
-
-    static NodeStatus of(GetNodeStatusResponse node, CachedCluster view) {
-        return new NodeStatus(
-                node.getNodeId(),
-                node.getClusterId(),
-                node.getVersion(),
-                Duration.ofMillis(node.getUptimeMs()),
-                node.getPid(),
-                node.getReady(),
-                Descriptions.nodeId(node.getMetadataLeaderId()),
-                node.getReplicasList().stream()
-                        .map(replica -> Descriptions.replica(replica, view))
-                        .toList(),
-                node.getNoticesList().stream().map(Descriptions::notice).toList(),
-                node.getPeersList().stream()
-                        .map(peer -> new Peer(
-                                peer.getNodeId(),
-                                peer.getSuspected(),
-                                Duration.ofMillis(peer.getQuietMs()),
-                                peer.getReason()))
-                        .toList(),
-                node.getQuarantinedList().stream()
-                        .map(replica -> Descriptions.quarantined(replica, view))
-                        .toList(),
-                Math.max(1, node.getClusterLevel()),
-                Math.max(1, node.getNewestLevel()),
-                node.getMaxHeapBytes(),
-                node.getJavaVersion());
     }
 
     /**

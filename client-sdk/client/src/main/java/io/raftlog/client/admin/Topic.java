@@ -1,7 +1,5 @@
 package io.raftlog.client.admin;
 
-import io.raftlog.client.routing.CachedTopic;
-import io.raftlog.protocol.v1.TopicInfo;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -33,26 +31,6 @@ public record Topic(
         partitions = List.copyOf(partitions);
         configs = Collections.unmodifiableMap(new TreeMap<>(configs));
         effectiveConfigs = Collections.unmodifiableMap(new TreeMap<>(effectiveConfigs));
-    }
-
-    static Topic of(CachedTopic topic) {
-        TopicInfo info = topic.info();
-        return new Topic(
-                info.getName(),
-                topic.id(),
-                info.getReplicationFactor(),
-                info.getPartitionsList().stream()
-                        .map(partition -> new Partition(
-                                partition.getPartition(),
-                                Descriptions.nodeId(partition.getLeaderId()),
-                                partition.getLeaderEpoch(),
-                                partition.getReplicasList()))
-                        .toList(),
-                info.getConfigsMap(),
-                info.getEffectiveConfigsMap(),
-                info.getCreatedAtMs() == 0
-                        ? Optional.empty()
-                        : Optional.of(Instant.ofEpochMilli(info.getCreatedAtMs())));
     }
 
     /**

@@ -1,0 +1,200 @@
+package io.raftlog.client.internal;
+
+import io.raftlog.client.group.CoordinatorClient;
+import io.raftlog.client.group.GroupSession;
+import io.raftlog.client.group.MemberIdentity;
+import io.raftlog.client.group.OpenTransaction;
+import io.raftlog.client.routing.CallFailedException;
+import io.raftlog.client.routing.Failure;
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ErrorCode;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Commits the offsets of a group member, one request at a time.
+ *
+ * <p>Thread-safe.
+ */
+final class GroupCommits implements OffsetCommits {
+    private static final int ATTEMPTS = 5;
+    private static final int ATTEMPTS_WITHOUT_LEADER = 50;
+    private static final Executor LATER = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+
+    private final CoordinatorClient coordinator;
+    private final GroupSession membership;
+    private final Predicate<OwnedPartition> stillHeld;
+    private final Duration patience;
+    private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
+
+    /**
+     * @param stillHeld whether the member has had the partition without interruption; called from any thread
+     * @param patience how long a commit is retried
+     */
+    GroupCommits(
+            CoordinatorClient coordinator,
+            GroupSession membership,
+            Predicate<OwnedPartition> stillHeld,
+            Duration patience) {
+        this.coordinator = coordinator;
+        this.membership = membership;
+        this.stillHeld = stillHeld;
+        this.patience = patience;
+    }
+
+    /** Offsets that were not refused are committed. */
+    @Override
+    public CompletableFuture<Void> commit(Map<OwnedPartition, Long> offsets, boolean rewind) {
+        return commit(offsets, (identity, byId) -> coordinator.commit(identity, byId, rewind));
+    }
+
+    /**
+     * Commits the offsets only if the member has had all their partitions without interruption. One that lost a partition
+     * and got it back has dropped its output, and reads the records again. Its earlier offsets would skip them, and its
+     * earlier transaction would repeat their output.
+     *
+     * @param transaction committed together with the offsets; null if the records have no output
+     */
+    CompletableFuture<Void> commitIfStillHeld(
+            Map<OwnedPartition, Long> offsets, @Nullable OpenTransaction transaction) {
+        return commit(offsets, (identity, byId) -> {
+            if (!offsets.keySet().stream().allMatch(stillHeld)) {
+                return CompletableFuture.failedFuture(new CallFailedException(
+                        Failure.of(ErrorCode.PARTITION_NOT_OWNED, "the member has lost some of " + offsets.keySet())));
+            }
+            return transaction == null
+                    ? coordinator.commit(identity, byId, false)
+                    : coordinator.commit(identity, byId, transaction).thenApply(done -> Map.of());
+        });
+    }
+
+    private synchronized CompletableFuture<Void> commit(Map<OwnedPartition, Long> offsets, Request request) {
+        if (offsets.isEmpty()) {
+            return last.handle((done, thrown) -> null);
+        }
+        Map<OwnedPartition, Long> copy = Map.copyOf(offsets);
+        CompletableFuture<Void> committed =
+                last.handle((done, thrown) -> null).thenCompose(nothing -> new Commit(request).attempt(copy, 1));
+        last = committed;
+        return committed;
+    }
+
+    /** See {@link CoordinatorClient#begin}. */
+    CompletableFuture<OpenTransaction> begin(Collection<PartitionId> partitions, Duration timeout) {
+        return coordinator.begin(membership.identity(), partitions, timeout);
+    }
+
+    /** See {@link CoordinatorClient#abort}. */
+    CompletableFuture<Void> abort(OpenTransaction transaction) {
+        return coordinator.abort(transaction);
+    }
+
+    /** The committed offsets of those partitions that the member still has; 0 for none. */
+    CompletableFuture<Map<OwnedPartition, Long>> committed(Collection<OwnedPartition> partitions) {
+        // In this order: the member joins again only after it has released what it lost.
+        MemberIdentity identity = membership.identity();
+        Map<PartitionId, OwnedPartition> mine = new HashMap<>();
+        partitions.stream().filter(stillHeld).forEach(partition -> mine.put(partition.id(), partition));
+        return coordinator.committed(identity, mine.keySet()).thenApply(found -> {
+            Map<OwnedPartition, Long> offsets = new HashMap<>();
+            found.forEach((id, committed) -> {
+                OwnedPartition partition = mine.get(id);
+                if (partition != null) {
+                    offsets.put(partition, committed.offset().orElse(0L));
+                }
+            });
+            return offsets;
+        });
+    }
+
+    /** One attempt to commit. Returns the partitions that were refused. */
+    private interface Request {
+        CompletableFuture<Map<PartitionId, Failure>> send(MemberIdentity identity, Map<PartitionId, Long> offsets);
+    }
+
+    /** One commit, with its retries. */
+    private final class Commit {
+        private final Request request;
+        private final long deadlineNanos = System.nanoTime() + patience.toNanos();
+        /** Whether an earlier attempt may have committed the offsets that are left. */
+        private volatile boolean inDoubt;
+
+        Commit(Request request) {
+            this.request = request;
+        }
+
+        CompletableFuture<Void> attempt(Map<OwnedPartition, Long> offsets, int attempt) {
+            Map<PartitionId, Long> byId = new HashMap<>();
+            offsets.forEach((partition, offset) -> byId.put(partition.id(), offset));
+            return request.send(membership.identity(), byId)
+                    .handle((refused, thrown) -> {
+                        if (thrown == null) {
+                            return settled(offsets, refused, attempt);
+                        }
+                        Failure failure = combined(CallFailedException.failureOf(thrown));
+                        if (failure.code() == ErrorCode.STALE_MEMBER_EPOCH
+                                && mayGoOn(attempt, ATTEMPTS)
+                                && offsets.keySet().stream().allMatch(stillHeld)) {
+                            return again(offsets, attempt, failure);
+                        }
+                        return CompletableFuture.<Void>failedFuture(new CallFailedException(failure));
+                    })
+                    .thenCompose(result -> result);
+        }
+
+        /** The epoch changes with every rebalance; being one behind does not mean that the member is fenced. */
+        private CompletableFuture<Void> again(Map<OwnedPartition, Long> offsets, int attempt, Failure failure) {
+            return membership
+                    .confirm()
+                    .thenCompose(known ->
+                            membership.takesPart() && offsets.keySet().stream().allMatch(stillHeld)
+                                    ? attempt(offsets, attempt + 1)
+                                    : CompletableFuture.failedFuture(new CallFailedException(failure)));
+        }
+
+        private CompletableFuture<Void> settled(
+                Map<OwnedPartition, Long> offsets, Map<PartitionId, Failure> refused, int attempt) {
+            Map<OwnedPartition, Long> left = new HashMap<>();
+            offsets.forEach((partition, offset) -> {
+                if (refused.containsKey(partition.id())) {
+                    left.put(partition, offset);
+                } else {
+                    partition.committed(offset);
+                }
+            });
+            if (refused.isEmpty()) {
+                return CompletableFuture.completedFuture(null);
+            }
+            Failure first = combined(refused.values().stream()
+                    .filter(each -> !each.code().retriable())
+                    .findFirst()
+                    .orElseGet(() -> refused.values().iterator().next()));
+            if (first.code() == ErrorCode.PARTITION_NOT_OWNED
+                    && offsets.keySet().stream().anyMatch(stillHeld)) {
+                // The member must find out that it has lost the partition.
+                membership.confirm();
+            }
+            // The group can confirm a partition only while that has a leader.
+            if (first.code().retriable() && mayGoOn(attempt, ATTEMPTS_WITHOUT_LEADER)) {
+                return CompletableFuture.runAsync(() -> {}, LATER).thenCompose(waited -> attempt(left, attempt + 1));
+            }
+            return CompletableFuture.failedFuture(new CallFailedException(first));
+        }
+
+        private Failure combined(Failure last) {
+            inDoubt = inDoubt || !last.definite();
+            return inDoubt ? last.unknown() : last;
+        }
+
+        private boolean mayGoOn(int attempt, int most) {
+            return attempt < most && deadlineNanos - System.nanoTime() > 0;
+        }
+    }
+}

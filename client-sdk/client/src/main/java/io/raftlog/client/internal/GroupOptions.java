@@ -1,0 +1,22 @@
+package io.raftlog.client.internal;
+
+import io.raftlog.client.RebalanceListener;
+import io.raftlog.client.StartFrom;
+import java.time.Duration;
+import java.util.function.Function;
+
+/**
+ * The group settings of a consumer.
+ *
+ * @param commitInterval how often processed offsets are committed automatically; zero for never
+ * @param commits what commits them, made from the usual way
+ */
+record GroupOptions(
+        StartFrom start,
+        Duration commitInterval,
+        RebalanceListener listener,
+        Function<GroupCommits, OffsetCommits> commits) {
+    boolean commitsByItself() {
+        return !commitInterval.isZero();
+    }
+}

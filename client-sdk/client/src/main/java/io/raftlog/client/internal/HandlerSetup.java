@@ -1,0 +1,76 @@
+package io.raftlog.client.internal;
+
+import io.raftlog.client.ConsumerRecord;
+import io.raftlog.client.HandlerOptions;
+import io.raftlog.client.RecordHandler;
+import io.raftlog.client.internal.HandlerProcessing.Results;
+import io.raftlog.client.routing.ClientTimer;
+import io.raftlog.common.DaemonThreads;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+
+/**
+ * A handler and its settings, before it starts.
+ *
+ * @param laneOf records of a partition with equal lanes stay in order
+ * @param permits how many records may be started at first
+ */
+record HandlerSetup<K, V>(
+        RecordHandler<K, V> handler,
+        Function<ConsumerRecord<K, V>, Object> laneOf,
+        HandlerOptions options,
+        long permits) {
+    private static final AtomicInteger NUMBERS = new AtomicInteger();
+
+    /** Creates the group member that reads for the handler. */
+    interface MemberFactory<K, V> {
+        SubscribedConsumer<K, V> join(HandlerProcessing<K, V> work, Set<AutoCloseable> owner);
+    }
+
+    HandlerSubscription<K, V> begin(
+            DeadLetters<K, V> deadLetters,
+            MemberFactory<K, V> members,
+            ClientTimer timer,
+            Set<AutoCloseable> open,
+            String groupId) {
+        return prepare(deadLetters, deadLetters, members, timer, open, groupId).begin();
+    }
+
+    HandlerSubscription<K, V> prepare(
+            Results<K, V> results,
+            AutoCloseable atTheEnd,
+            MemberFactory<K, V> members,
+            ClientTimer timer,
+            Set<AutoCloseable> open,
+            String groupId) {
+        String name = "raftlog-handler-" + groupId + "-" + NUMBERS.incrementAndGet();
+        CompletableFuture<Void> cause = new CompletableFuture<>();
+        ExecutorService workers = Executors.newFixedThreadPool(options.concurrency(), DaemonThreads.named(name));
+        int resumeAt = options.maxInHand() / 2;
+        HandlerProcessing<K, V> work = new HandlerProcessing<>(
+                options.concurrency(),
+                laneOf,
+                permits,
+                resumeAt,
+                handler,
+                options.retryDelays(),
+                results,
+                cause::completeExceptionally,
+                workers,
+                timer);
+        try {
+            // The subscription owns the consumer and closes it.
+            SubscribedConsumer<K, V> consumer = members.join(work, ConcurrentHashMap.newKeySet());
+            return new HandlerSubscription<>(
+                    consumer, work, workers, options.maxInHand(), resumeAt, open, cause, atTheEnd, name);
+        } catch (RuntimeException e) {
+            workers.shutdown();
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,74 @@
+package io.raftlog.client.internal;
+
+import io.raftlog.client.ConsumerRecord;
+import io.raftlog.client.ConsumerRecords;
+import io.raftlog.model.TopicPartition;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The processing of an application that polls: each poll confirms the records of the one before.
+ *
+ * <p>Confined to the consumer's thread, except for {@link #inHand}.
+ */
+final class PollProcessing<K, V> implements RecordProcessing<K, V> {
+    private final Map<TopicPartition, Long> delivered = new HashMap<>();
+    private final Map<TopicPartition, Long> processed = new HashMap<>();
+    private final Map<TopicPartition, InHand> inHand = new ConcurrentHashMap<>();
+
+    @Override
+    public void polled() {
+        processed.putAll(delivered);
+        inHand.clear();
+    }
+
+    @Override
+    public void delivered(ConsumerRecords<K, V> records) {
+        long now = System.nanoTime();
+        for (TopicPartition partition : records.partitions()) {
+            List<ConsumerRecord<K, V>> each = records.records(partition);
+            delivered.put(partition, each.get(each.size() - 1).offset() + 1);
+            inHand.put(partition, new InHand(each.get(0).offset(), now));
+        }
+    }
+
+    @Override
+    public OptionalLong processed(TopicPartition partition) {
+        return optional(processed.get(partition));
+    }
+
+    @Override
+    public OptionalLong delivered(TopicPartition partition) {
+        return optional(delivered.get(partition));
+    }
+
+    private static OptionalLong optional(@Nullable Long offset) {
+        return offset == null ? OptionalLong.empty() : OptionalLong.of(offset);
+    }
+
+    @Override
+    public boolean letGo(TopicPartition partition) {
+        return true;
+    }
+
+    @Override
+    public void ended(TopicPartition partition) {
+        delivered.remove(partition);
+        processed.remove(partition);
+        inHand.remove(partition);
+    }
+
+    @Override
+    public long idleNanos(long nowNanos) {
+        return 0;
+    }
+
+    @Override
+    public Map<TopicPartition, InHand> inHand() {
+        return Map.copyOf(inHand);
+    }
+}

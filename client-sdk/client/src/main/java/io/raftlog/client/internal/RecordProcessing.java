@@ -1,0 +1,42 @@
+package io.raftlog.client.internal;
+
+import io.raftlog.client.ConsumerRecords;
+import io.raftlog.model.TopicPartition;
+import java.util.Map;
+import java.util.OptionalLong;
+
+/** Tracks how far the application has processed the records of a group member. */
+interface RecordProcessing<K, V> {
+    /** A poll begins. */
+    void polled();
+
+    /** These records are passed to the application now. */
+    void delivered(ConsumerRecords<K, V> records);
+
+    /**
+     * The offset that may be committed automatically: everything delivered before it is processed. Empty if nothing
+     * was.
+     */
+    OptionalLong processed(TopicPartition partition);
+
+    /** The offset after the last delivered record. */
+    OptionalLong delivered(TopicPartition partition);
+
+    /** Starts no more records of the partition. True once none is being processed. */
+    boolean letGo(TopicPartition partition);
+
+    /** Forgets the partition. */
+    void ended(TopicPartition partition);
+
+    /** The oldest unfinished record of each partition. May be called from any thread. */
+    Map<TopicPartition, InHand> inHand();
+
+    /**
+     * How long the slowest partition of a handler has made no progress; 0 for an application that polls. May be called
+     * from any thread.
+     */
+    long idleNanos(long nowNanos);
+
+    /** A record that is being processed, and since when, in {@link System#nanoTime}. */
+    record InHand(long offset, long sinceNanos) {}
+}

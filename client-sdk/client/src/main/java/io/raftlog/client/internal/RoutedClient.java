@@ -1,0 +1,116 @@
+package io.raftlog.client.internal;
+
+import io.raftlog.client.ClientConfig;
+import io.raftlog.client.ConsumerBuilder;
+import io.raftlog.client.ProducerBuilder;
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.Serde;
+import io.raftlog.client.admin.Admin;
+import io.raftlog.client.error.RefusedException;
+import io.raftlog.client.group.CoordinatorClient;
+import io.raftlog.client.group.RoutedCoordinatorClient;
+import io.raftlog.client.internal.admin.RoutedAdmin;
+import io.raftlog.client.routing.CallFailedException;
+import io.raftlog.client.routing.ClusterRouter;
+import io.raftlog.common.DaemonThreads;
+import java.util.ArrayList;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** A client on one router. Owns the producers and consumers it created. */
+public final class RoutedClient implements RaftlogClient {
+    private static final long IDLE_CALLBACK_THREAD_SECONDS = 10;
+
+    private final ClusterRouter router;
+    private final CoordinatorClient coordinator;
+    private final ExecutorService callbacks;
+    private final Admin admin;
+    private final Set<AutoCloseable> open = ConcurrentHashMap.newKeySet();
+
+    private RoutedClient(ClusterRouter router, Function<ClusterRouter, CoordinatorClient> coordinator) {
+        this.router = router;
+        this.coordinator = coordinator.apply(router);
+        // Unbounded, because a callback may wait for another future.
+        this.callbacks = new ThreadPoolExecutor(
+                0,
+                Integer.MAX_VALUE,
+                IDLE_CALLBACK_THREAD_SECONDS,
+                TimeUnit.SECONDS,
+                new SynchronousQueue<>(),
+                DaemonThreads.named("raftlog-client-callbacks"),
+                // After closing, callbacks run on the thread that has the answer, so no future stays open.
+                (task, closed) -> task.run());
+        this.admin = new RoutedAdmin(router, callbacks);
+    }
+
+    public static RoutedClient connect(ClientConfig config) {
+        return connect(config, RoutedCoordinatorClient::new);
+    }
+
+    /** For tests that replace the group coordinator. */
+    public static RoutedClient connect(ClientConfig config, Function<ClusterRouter, CoordinatorClient> coordinator) {
+        try {
+            return new RoutedClient(
+                    ClusterRouter.connect(
+                            config.bootstrapServers(), config.clientId(), config.requestTimeout(), config.clusterId()),
+                    coordinator);
+        } catch (CallFailedException e) {
+            throw new RefusedException(e.failure().refusal(), e);
+        }
+    }
+
+    @Override
+    public String clusterId() {
+        return router.metadata().view().clusterId();
+    }
+
+    @Override
+    public Admin admin() {
+        return admin;
+    }
+
+    @Override
+    public <K, V> ProducerBuilder<K, V> producer(Serde<K> keys, Serde<V> values) {
+        return new TypedProducerBuilder<>(router, keys, values, open);
+    }
+
+    @Override
+    public <K, V> ConsumerBuilder<K, V> consumer(Serde<K> keys, Serde<V> values) {
+        return new TypedConsumerBuilder<>(router, keys, values, open, coordinator, callbacks);
+    }
+
+    @Override
+    public void close() {
+        try {
+            closeAll();
+        } finally {
+            router.close();
+            callbacks.shutdown();
+        }
+    }
+
+    private void closeAll() {
+        RuntimeException first = null;
+        for (AutoCloseable each : new ArrayList<>(open)) {
+            try {
+                each.close();
+            } catch (Exception e) {
+                // An exception of one producer must not keep the others from being flushed.
+                RuntimeException thrown = e instanceof RuntimeException known ? known : new IllegalStateException(e);
+                if (first == null) {
+                    first = thrown;
+                } else {
+                    first.addSuppressed(thrown);
+                }
+            }
+        }
+        if (first != null) {
+            throw first;
+        }
+    }
+}

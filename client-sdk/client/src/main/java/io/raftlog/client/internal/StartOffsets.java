@@ -1,0 +1,108 @@
+package io.raftlog.client.internal;
+
+import io.raftlog.client.StartFrom;
+import io.raftlog.client.error.RefusedException;
+import io.raftlog.client.group.CoordinatorClient;
+import io.raftlog.client.group.CoordinatorClient.CommittedOffset;
+import io.raftlog.client.group.GroupSession;
+import io.raftlog.client.routing.CachedTopic;
+import io.raftlog.client.routing.ClusterRouter;
+import io.raftlog.client.routing.Failures;
+import io.raftlog.model.PartitionId;
+import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * Finds where a group member begins to read newly assigned partitions: at the committed offset; without one at the
+ * first record if the partition was added after the group began, else where {@link StartFrom} says.
+ *
+ * <p>Thread-safe.
+ */
+final class StartOffsets {
+    private static final CommittedOffset NOTHING = new CommittedOffset(Optional.empty(), false);
+
+    private final ClusterRouter router;
+    private final PartitionOffsets offsets;
+    private final CoordinatorClient coordinator;
+    private final GroupSession membership;
+    private final StartFrom start;
+    private final Executor executor;
+
+    StartOffsets(
+            ClusterRouter router,
+            CoordinatorClient coordinator,
+            GroupSession membership,
+            StartFrom start,
+            Executor executor) {
+        this.router = router;
+        this.offsets = new PartitionOffsets(router);
+        this.coordinator = coordinator;
+        this.membership = membership;
+        this.start = start;
+        this.executor = executor;
+    }
+
+    /**
+     * Where to begin.
+     *
+     * @param found whether the offset was looked up, not committed; a later look-up could give another one
+     */
+    record Start(OwnedPartition partition, long offset, boolean found) {}
+
+    CompletableFuture<List<Start>> of(Set<PartitionId> partitions) {
+        return CompletableFuture.supplyAsync(() -> find(partitions), executor);
+    }
+
+    private List<Start> find(Set<PartitionId> partitions) {
+        Map<PartitionId, CommittedOffset> committed =
+                Failures.await(coordinator.committed(membership.identity(), partitions));
+        Map<TopicPartition, OwnedPartition> unknown = new HashMap<>();
+        List<Start> starts = new ArrayList<>();
+        for (PartitionId each : partitions) {
+            TopicPartition name = new TopicPartition(membership.topicOf(each), each.partition());
+            CommittedOffset offset = committed.getOrDefault(each, NOTHING);
+            long next = offset.offset().orElse(0L);
+            OwnedPartition partition = new OwnedPartition(each, name, topic(name, each), next);
+            if (offset.offset().isPresent() || offset.addedSince()) {
+                starts.add(new Start(partition, next, false));
+            } else {
+                unknown.put(name, partition);
+            }
+        }
+        boolean found = !(start instanceof StartFrom.Beginning);
+        offsets.startOf(start, unknown.keySet()).forEach((name, offset) -> {
+            OwnedPartition partition = unknown.get(name);
+            if (partition != null) {
+                starts.add(new Start(partition, offset, found));
+            }
+        });
+        return starts;
+    }
+
+    /** The topic with this id. The cached topic of that name may be an older one, which must not be read. */
+    private CachedTopic topic(TopicPartition name, PartitionId id) {
+        CachedTopic known = Failures.await(router.metadata().topic(name.topic()));
+        if (!has(known, id)) {
+            known = Failures.await(router.metadata().lookUp(name.topic()));
+        }
+        if (!has(known, id)) {
+            throw new RefusedException(Refusal.of(
+                    ErrorCode.UNKNOWN_PARTITION,
+                    "the group assigns " + id + " as " + name + ", but the topic of that name has no such partition"));
+        }
+        return known;
+    }
+
+    private static boolean has(CachedTopic topic, PartitionId partition) {
+        return topic.id().equals(partition.topicId()) && partition.partition() < topic.partitionCount();
+    }
+}

@@ -1,0 +1,215 @@
+package io.raftlog.client.internal;
+
+import io.raftlog.client.group.OpenTransaction;
+import io.raftlog.client.producer.DeliveryCallback;
+import io.raftlog.client.producer.EncodedRecord;
+import io.raftlog.client.producer.ProducerSettings;
+import io.raftlog.client.producer.RecordSender;
+import io.raftlog.client.routing.CallFailedException;
+import io.raftlog.client.routing.ClusterMetadata;
+import io.raftlog.client.routing.ClusterRouter;
+import io.raftlog.client.routing.Failure;
+import io.raftlog.client.routing.Failures;
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.record.CompressionCodec;
+import io.raftlog.record.Sequences;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Commits the offsets of a group member together with the output of the records before them: both or nothing. The group
+ * refuses a member that has lost one of the partitions, and with its offsets all its output.
+ *
+ * <p>Output stays in memory until it is committed. So after a failure the next commit includes it again, and no record is
+ * processed a second time by this member. If a commit was not answered, the committed offsets tell whether it took place.
+ *
+ * <p>Thread-safe.
+ */
+final class TransactionalCommits implements OffsetCommits {
+    /** Nothing waits for longer for a member that died: neither readers of its output nor its successor. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private static final int BATCH_BYTES = 64 << 10;
+    private static final long BUFFER_BYTES = 32L << 20;
+
+    private final GroupCommits commits;
+    private final UncommittedOutput<?, ?> output;
+    private final RecordSender sender;
+    private final ClusterMetadata metadata;
+    private final Consumer<Throwable> stop;
+    private final Executor executor;
+    private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
+
+    /** The offsets in a transaction that may have been committed. Confined to one commit at a time. */
+    private Map<OwnedPartition, Long> doubtful = Map.of();
+
+    /**
+     * @param sender of transactions; only for this object
+     * @param stop called with the reason if the output can never be written
+     * @param executor runs commits, which block
+     */
+    TransactionalCommits(
+            GroupCommits commits,
+            UncommittedOutput<?, ?> output,
+            RecordSender sender,
+            ClusterMetadata metadata,
+            Consumer<Throwable> stop,
+            Executor executor) {
+        this.commits = commits;
+        this.output = output;
+        this.sender = sender;
+        this.metadata = metadata;
+        this.stop = stop;
+        this.executor = executor;
+    }
+
+    /** What sends the output of a member. */
+    static RecordSender sender(ClusterRouter router) {
+        return RecordSender.ofTransactions(
+                router,
+                new ProducerSettings(
+                        BATCH_BYTES,
+                        Duration.ZERO,
+                        CompressionCodec.NONE,
+                        BUFFER_BYTES,
+                        TIMEOUT,
+                        Sequences.REMEMBERED_BATCHES));
+    }
+
+    @Override
+    public synchronized CompletableFuture<Void> commit(Map<OwnedPartition, Long> offsets, boolean rewind) {
+        if (offsets.isEmpty()) {
+            return last.handle((done, thrown) -> null);
+        }
+        Map<OwnedPartition, Long> copy = Map.copyOf(offsets);
+        last = last.handle((done, thrown) -> null).thenRunAsync(() -> commit(copy), executor);
+        return last.copy();
+    }
+
+    private void commit(Map<OwnedPartition, Long> offsets) {
+        settleDoubt();
+        List<EncodedRecord> records = output.before(offsets);
+        if (records.isEmpty()) {
+            commits.commitIfStillHeld(offsets, null).join();
+        } else {
+            commit(offsets, records);
+        }
+        output.committed(offsets);
+    }
+
+    private void commit(Map<OwnedPartition, Long> offsets, List<EncodedRecord> records) {
+        OpenTransaction transaction = begin(records);
+        try {
+            send(records, transaction);
+            doubtful = offsets;
+            commits.commitIfStillHeld(offsets, transaction).join();
+            doubtful = Map.of();
+        } catch (RuntimeException e) {
+            // Has no effect if it is committed.
+            commits.abort(transaction);
+            throw e;
+        }
+    }
+
+    private OpenTransaction begin(List<EncodedRecord> records) {
+        Set<PartitionId> partitions =
+                records.stream().map(EncodedRecord::partitionId).collect(Collectors.toSet());
+        try {
+            return commits.begin(partitions, TIMEOUT).join();
+        } catch (CompletionException e) {
+            Failure failure = CallFailedException.failureOf(e);
+            throw refused(
+                    failure.code() == ErrorCode.UNKNOWN_PARTITION
+                            ? deletedTopic(records).orElse(failure)
+                            : failure);
+        }
+    }
+
+    /** Names the topic: nodes know only the id of one that was deleted. */
+    private Optional<Failure> deletedTopic(List<EncodedRecord> records) {
+        return records.stream()
+                .map(EncodedRecord::topic)
+                .distinct()
+                .flatMap(topic -> metadata.endOf(topic).join().stream()
+                        .map(end -> end.failure(topic, "call process again: its output will go to the new topic")))
+                .findFirst();
+    }
+
+    /** Waits until all records are on disk on a majority. */
+    private void send(List<EncodedRecord> records, OpenTransaction transaction) {
+        sender.begin(transaction.producer());
+        Refusals refusals = new Refusals();
+        for (EncodedRecord record : records) {
+            sender.append(record, refusals, TIMEOUT.toNanos()).ifPresent(refusals::failed);
+        }
+        sender.flush();
+        Failure failure = refusals.worst();
+        if (failure != null) {
+            throw refused(failure);
+        }
+    }
+
+    private CallFailedException refused(Failure failure) {
+        if (isForGood(failure)) {
+            stop.accept(Failures.exception(failure));
+        }
+        return new CallFailedException(failure);
+    }
+
+    /** Whether the same records would be refused in another transaction, too. */
+    private static boolean isForGood(Failure failure) {
+        return switch (failure.code()) {
+            case INVALID_TRANSACTION_STATE, STALE_PRODUCER_EPOCH, UNKNOWN_PRODUCER -> false;
+            default -> failure.definite() && !failure.code().retriable();
+        };
+    }
+
+    /** Offsets are committed only together with the output, so they tell whether that is. */
+    private void settleDoubt() {
+        if (doubtful.isEmpty()) {
+            return;
+        }
+        // Once another one has begun, the old one cannot be committed any more.
+        begin(List.of());
+        Map<OwnedPartition, Long> committed = new HashMap<>();
+        commits.committed(doubtful.keySet()).join().forEach((partition, offset) -> {
+            if (offset >= doubtful.getOrDefault(partition, Long.MAX_VALUE)) {
+                partition.committed(offset);
+                committed.put(partition, offset);
+            }
+        });
+        output.committed(committed);
+        doubtful = Map.of();
+    }
+
+    /** The outcomes of the records of a transaction. */
+    private static final class Refusals implements DeliveryCallback {
+        private @Nullable Failure worst;
+
+        @Override
+        public void appended(long offset, boolean duplicate) {}
+
+        @Override
+        public synchronized void failed(Failure failure) {
+            // After the first one, others are refused only because the transaction is not whole.
+            if (worst == null || (!isForGood(worst) && isForGood(failure))) {
+                worst = failure;
+            }
+        }
+
+        synchronized @Nullable Failure worst() {
+            return worst;
+        }
+    }
+}

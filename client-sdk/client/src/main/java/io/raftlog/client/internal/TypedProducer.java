@@ -1,0 +1,140 @@
+package io.raftlog.client.internal;
+
+import io.raftlog.client.Producer;
+import io.raftlog.client.ProducerRecord;
+import io.raftlog.client.RecordMetadata;
+import io.raftlog.client.error.RaftlogException;
+import io.raftlog.client.producer.EncodedRecord;
+import io.raftlog.client.producer.RecordSender;
+import io.raftlog.client.routing.CachedTopic;
+import io.raftlog.client.routing.CallFailedException;
+import io.raftlog.client.routing.ClusterRouter;
+import io.raftlog.client.routing.Failure;
+import io.raftlog.client.routing.Failures;
+import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ErrorCode;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Looks up topics, and passes encoded records to the {@link RecordSender}. */
+final class TypedProducer<K, V> implements Producer<K, V> {
+    private final ClusterRouter router;
+    private final RecordSender sender;
+    private final RecordEncoder<K, V> encoder;
+    private final Duration maxBlock;
+    private final Runnable whenClosed;
+    private final Map<String, CompletableFuture<CachedTopic>> lookUps = new ConcurrentHashMap<>();
+
+    TypedProducer(
+            ClusterRouter router,
+            RecordSender sender,
+            RecordEncoder<K, V> encoder,
+            Duration maxBlock,
+            Runnable whenClosed) {
+        this.router = router;
+        this.sender = sender;
+        this.encoder = encoder;
+        this.maxBlock = maxBlock;
+        this.whenClosed = whenClosed;
+    }
+
+    @Override
+    public CompletableFuture<RecordMetadata> send(ProducerRecord<K, V> record) {
+        long deadline = System.nanoTime() + maxBlock.toNanos();
+        try {
+            CachedTopic topic = topic(record.topic(), deadline);
+            return sendOrFail(record, topic, Math.max(0, deadline - System.nanoTime()));
+        } catch (CallFailedException e) {
+            return CompletableFuture.failedFuture(Failures.exception(e.failure(), e));
+        }
+    }
+
+    @Override
+    public Optional<CompletableFuture<RecordMetadata>> trySend(ProducerRecord<K, V> record) {
+        Optional<CachedTopic> topic = router.metadata().known(record.topic());
+        if (topic.isPresent()) {
+            CompletableFuture<RecordMetadata> future = sendOrFail(record, topic.get(), 0);
+            return isBufferFull(future) ? Optional.empty() : Optional.of(future);
+        }
+        // The next attempt finds the topic, or fails with its own error.
+        CompletableFuture<CachedTopic> lookUp = lookUps.computeIfAbsent(
+                record.topic(), name -> router.metadata().topic(name));
+        if (!lookUp.isDone()) {
+            return Optional.empty();
+        }
+        lookUps.remove(record.topic(), lookUp);
+        return Optional.of(lookUp.handle((found, thrown) -> thrown == null
+                        ? sendOrFail(record, found, 0)
+                        : CompletableFuture.<RecordMetadata>failedFuture(
+                                Failures.exception(CallFailedException.failureOf(thrown), thrown)))
+                .join());
+    }
+
+    private CompletableFuture<RecordMetadata> sendOrFail(
+            ProducerRecord<K, V> record, CachedTopic topic, long maxWaitNanos) {
+        try {
+            return send(record, topic, maxWaitNanos);
+        } catch (CallFailedException e) {
+            return CompletableFuture.failedFuture(Failures.exception(e.failure(), e));
+        }
+    }
+
+    private CompletableFuture<RecordMetadata> send(ProducerRecord<K, V> record, CachedTopic topic, long maxWaitNanos) {
+        EncodedRecord encoded = encoder.encode(record, topic);
+        PendingRecord pending =
+                new PendingRecord(new TopicPartition(topic.name(), encoded.partition()), encoded.timestampMs());
+        sender.append(encoded, pending, maxWaitNanos).ifPresent(pending::failed);
+        return pending;
+    }
+
+    private CachedTopic topic(String name, long deadlineNanos) {
+        Optional<CachedTopic> known = router.metadata().known(name);
+        if (known.isPresent()) {
+            return known.get();
+        }
+        CompletableFuture<CachedTopic> lookUp = router.metadata().topic(name);
+        if (sender.inCallback() && !lookUp.isDone()) {
+            throw new CallFailedException(Failure.of(
+                    ErrorCode.NOT_SENT,
+                    "topic \"" + name + "\" is not looked up yet, and a callback cannot wait for that",
+                    "send to it from another thread first"));
+        }
+        try {
+            return lookUp.get(Math.max(0, deadlineNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException e) {
+            throw new CallFailedException(CallFailedException.failureOf(e));
+        } catch (TimeoutException e) {
+            throw new CallFailedException(
+                    Failure.of(ErrorCode.NOT_SENT, "topic \"" + name + "\" was not looked up within " + maxBlock));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CallFailedException(
+                    Failure.of(ErrorCode.NOT_SENT, "interrupted while topic \"" + name + "\" was looked up"));
+        }
+    }
+
+    private static boolean isBufferFull(CompletableFuture<?> future) {
+        if (!future.isCompletedExceptionally()) {
+            return false;
+        }
+        Throwable thrown = future.handle((value, cause) -> cause).getNow(null);
+        return thrown instanceof RaftlogException e && e.code() == ErrorCode.BUFFER_FULL;
+    }
+
+    @Override
+    public void flush() {
+        sender.flush();
+    }
+
+    @Override
+    public void close() {
+        sender.close();
+        whenClosed.run();
+    }
+}

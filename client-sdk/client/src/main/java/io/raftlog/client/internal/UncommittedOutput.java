@@ -1,0 +1,152 @@
+package io.raftlog.client.internal;
+
+import io.raftlog.client.ConsumerRecord;
+import io.raftlog.client.Output;
+import io.raftlog.client.ProducerRecord;
+import io.raftlog.client.RecordHandler;
+import io.raftlog.client.RecordProcessor;
+import io.raftlog.client.Serde;
+import io.raftlog.client.Serdes;
+import io.raftlog.client.error.HandlerFailedException;
+import io.raftlog.client.producer.EncodedRecord;
+import io.raftlog.client.routing.CallFailedException;
+import io.raftlog.client.routing.ClusterRouter;
+import io.raftlog.client.routing.Failures;
+import io.raftlog.model.TopicPartition;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Calls a {@link RecordProcessor}, and keeps what it has written for each record until that is committed. A processor that
+ * throws has written nothing.
+ *
+ * <p>Thread-safe.
+ */
+final class UncommittedOutput<K, V> implements RecordHandler<K, V>, HandlerProcessing.Results<K, V> {
+    private final RecordProcessor<K, V> processor;
+    private final ClusterRouter router;
+    private final RecordEncoder<K, V> encoder;
+    private final String groupId;
+    private final Optional<String> deadLetterTopic;
+
+    /** By the offset of the record that it was written for; also records for which nothing was. */
+    private final Map<TopicPartition, SortedMap<Long, List<EncodedRecord>>> written = new HashMap<>();
+
+    UncommittedOutput(
+            RecordProcessor<K, V> processor,
+            ClusterRouter router,
+            RecordEncoder<K, V> encoder,
+            String groupId,
+            Optional<String> deadLetterTopic) {
+        this.processor = processor;
+        this.router = router;
+        this.encoder = encoder;
+        this.groupId = groupId;
+        this.deadLetterTopic = deadLetterTopic;
+        // Fails now if the topic does not exist, not when the first record fails.
+        deadLetterTopic.ifPresent(topic -> Failures.await(router.metadata().topic(topic)));
+    }
+
+    @Override
+    public void handle(ConsumerRecord<K, V> record) throws Exception {
+        Collector collector = new Collector();
+        processor.process(record, new TypedOutput<>(collector, encoder));
+        keep(record, collector.end());
+    }
+
+    @Override
+    public void failed(ConsumerRecord<K, V> record, int attempts, Throwable why) {
+        if (deadLetterTopic.isEmpty()) {
+            throw new HandlerFailedException(record.topicPartition(), record.offset(), attempts, why);
+        }
+        Collector collector = new Collector();
+        new TypedOutput<>(collector, encoder.as(Serdes.bytes(), Serdes.bytes()))
+                .send(DeadLetters.deadLetter(deadLetterTopic.get(), groupId, record, attempts, why));
+        keep(record, collector.end());
+    }
+
+    private synchronized void keep(ConsumerRecord<K, V> record, List<EncodedRecord> output) {
+        written.computeIfAbsent(record.topicPartition(), first -> new TreeMap<>())
+                .put(record.offset(), output);
+    }
+
+    /** What was written for the records before these offsets, in the order of the records of each partition. */
+    synchronized List<EncodedRecord> before(Map<OwnedPartition, Long> offsets) {
+        List<EncodedRecord> output = new ArrayList<>();
+        offsets.forEach(
+                (partition, offset) -> before(partition, offset).values().forEach(output::addAll));
+        return output;
+    }
+
+    /** The offsets are committed, and with them what was written for the records before them. */
+    synchronized void committed(Map<OwnedPartition, Long> offsets) {
+        offsets.forEach((partition, offset) -> before(partition, offset).clear());
+    }
+
+    private SortedMap<Long, List<EncodedRecord>> before(OwnedPartition partition, long offset) {
+        return written.getOrDefault(partition.name(), new TreeMap<>()).headMap(offset);
+    }
+
+    @Override
+    public synchronized int held(TopicPartition partition) {
+        SortedMap<Long, List<EncodedRecord>> records = written.get(partition);
+        return records == null ? 0 : records.size();
+    }
+
+    @Override
+    public synchronized void ended(TopicPartition partition) {
+        written.remove(partition);
+    }
+
+    /** What is written for one record, until its processing ends. */
+    private final class Collector {
+        private final List<EncodedRecord> records = new ArrayList<>();
+        private boolean ended;
+
+        <A, B> void add(ProducerRecord<A, B> record, RecordEncoder<A, B> as) {
+            EncodedRecord encoded;
+            try {
+                encoded = as.encode(record, Failures.await(router.metadata().topic(record.topic())));
+            } catch (CallFailedException e) {
+                throw Failures.exception(e.failure(), e);
+            }
+            synchronized (this) {
+                if (ended) {
+                    throw new IllegalStateException(
+                            "the processor has returned: what it sends after that would not be committed");
+                }
+                records.add(encoded);
+            }
+        }
+
+        synchronized List<EncodedRecord> end() {
+            ended = true;
+            return records;
+        }
+    }
+
+    private final class TypedOutput<A, B> implements Output<A, B> {
+        private final Collector collector;
+        private final RecordEncoder<A, B> as;
+
+        TypedOutput(Collector collector, RecordEncoder<A, B> as) {
+            this.collector = collector;
+            this.as = as;
+        }
+
+        @Override
+        public void send(ProducerRecord<A, B> record) {
+            collector.add(record, as);
+        }
+
+        @Override
+        public <C, D> Output<C, D> as(Serde<C> keys, Serde<D> values) {
+            return new TypedOutput<>(collector, as.as(keys, values));
+        }
+    }
+}

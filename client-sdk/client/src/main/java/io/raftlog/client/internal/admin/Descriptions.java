@@ -1,0 +1,143 @@
+package io.raftlog.client.internal.admin;
+
+import io.raftlog.client.admin.NodeNotice;
+import io.raftlog.client.admin.NodeStatus;
+import io.raftlog.client.admin.QuarantinedReplica;
+import io.raftlog.client.admin.ReplicaStatus;
+import io.raftlog.client.admin.Topic;
+import io.raftlog.client.admin.TopicDescription;
+import io.raftlog.client.routing.CachedCluster;
+import io.raftlog.client.routing.CachedTopic;
+import io.raftlog.client.routing.ClientWire;
+import io.raftlog.model.PartitionId;
+import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.GetNodeStatusResponse;
+import io.raftlog.protocol.v1.Notice;
+import io.raftlog.protocol.v1.TopicInfo;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** Translates routing and protocol values to those of the admin API. Decides nothing. */
+final class Descriptions {
+    private Descriptions() {}
+
+    /** On the wire, 0 means no node. */
+    static OptionalInt nodeId(int id) {
+        return id == 0 ? OptionalInt.empty() : OptionalInt.of(id);
+    }
+
+    static TopicDescription topic(CachedTopic view, Map<PartitionId, ReplicaStatus> leaders, List<NodeStatus> nodes) {
+        Topic topic = topic(view);
+        return new TopicDescription(
+                topic,
+                topic.partitions().stream()
+                        .map(partition -> {
+                            PartitionId id = view.partitionId(partition.partition());
+                            return new TopicDescription.Partition(
+                                    partition, Optional.ofNullable(leaders.get(id)), quarantined(id, nodes));
+                        })
+                        .toList());
+    }
+
+    private static Map<Integer, String> quarantined(PartitionId partition, List<NodeStatus> nodes) {
+        Map<Integer, String> reasons = new HashMap<>();
+        for (NodeStatus node : nodes) {
+            node.quarantined().stream()
+                    .filter(replica -> replica.partition().equals(partition))
+                    .forEach(replica -> reasons.put(node.nodeId(), replica.reason()));
+        }
+        return reasons;
+    }
+
+    static QuarantinedReplica quarantined(io.raftlog.protocol.v1.QuarantinedReplica replica, CachedCluster view) {
+        PartitionId partition = ClientWire.decode(replica.getPartition());
+        return new QuarantinedReplica(partition, nameOf(partition, view), replica.getReason());
+    }
+
+    private static Optional<TopicPartition> nameOf(PartitionId partition, CachedCluster view) {
+        return Optional.ofNullable(view.topicsById().get(partition.topicId()))
+                .map(topic -> new TopicPartition(topic.name(), partition.partition()));
+    }
+
+    static NodeNotice notice(Notice notice) {
+        // A newer node may use error codes that this version does not know.
+        ErrorCode code = ErrorCode.ofId(notice.getCode()).orElse(ErrorCode.INTERNAL);
+        return new NodeNotice(code, notice.getMessage(), notice.getHint(), notice.getOver());
+    }
+
+    static ReplicaStatus replica(io.raftlog.protocol.v1.ReplicaStatus replica, CachedCluster view) {
+        PartitionId partition = ClientWire.decode(replica.getPartition());
+        return new ReplicaStatus(
+                partition,
+                nameOf(partition, view),
+                replica.getLeader(),
+                replica.getWritable(),
+                nodeId(replica.getLeaderId()),
+                replica.getLeaderEpoch(),
+                replica.getLogStartOffset(),
+                replica.getHighWatermark(),
+                replica.getLogEndOffset(),
+                replica.getSizeBytes(),
+                replica.getFollowersList().stream()
+                        .map(follower -> new ReplicaStatus.Follower(
+                                follower.getNodeId(),
+                                follower.getEntriesBehind(),
+                                Duration.ofMillis(follower.getLastContactMs())))
+                        .toList());
+    }
+
+    static Topic topic(CachedTopic topic) {
+        TopicInfo info = topic.info();
+        return new Topic(
+                info.getName(),
+                topic.id(),
+                info.getReplicationFactor(),
+                info.getPartitionsList().stream()
+                        .map(partition -> new Topic.Partition(
+                                partition.getPartition(),
+                                nodeId(partition.getLeaderId()),
+                                partition.getLeaderEpoch(),
+                                partition.getReplicasList()))
+                        .toList(),
+                info.getConfigsMap(),
+                info.getEffectiveConfigsMap(),
+                info.getCreatedAtMs() == 0
+                        ? Optional.empty()
+                        : Optional.of(Instant.ofEpochMilli(info.getCreatedAtMs())));
+    }
+
+    static NodeStatus node(GetNodeStatusResponse node, CachedCluster view) {
+        return new NodeStatus(
+                node.getNodeId(),
+                node.getClusterId(),
+                node.getVersion(),
+                Duration.ofMillis(node.getUptimeMs()),
+                node.getPid(),
+                node.getReady(),
+                nodeId(node.getMetadataLeaderId()),
+                node.getReplicasList().stream()
+                        .map(replica -> replica(replica, view))
+                        .toList(),
+                node.getNoticesList().stream().map(Descriptions::notice).toList(),
+                node.getPeersList().stream()
+                        .map(peer -> new NodeStatus.Peer(
+                                peer.getNodeId(),
+                                peer.getSuspected(),
+                                Duration.ofMillis(peer.getQuietMs()),
+                                peer.getReason()))
+                        .toList(),
+                node.getQuarantinedList().stream()
+                        .map(replica -> quarantined(replica, view))
+                        .toList(),
+                Math.max(1, node.getClusterLevel()),
+                Math.max(1, node.getNewestLevel()),
+                node.getMaxHeapBytes(),
+                node.getJavaVersion());
+    }
+}
