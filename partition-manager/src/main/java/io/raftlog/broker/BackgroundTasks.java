@@ -17,11 +17,11 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.broker.storage.LogMaintenance;
 import io.raftlog.broker.storage.ReplicaCapacity;
-import io.raftlog.format.Format;
 import io.raftlog.metadata.LatestMetadata;
-import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataReply;
+import io.raftlog.metadata.RegisteredNode;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.raft.RaftMember;
@@ -154,14 +154,13 @@ final class BackgroundTasks implements AutoCloseable {
         ReplicaCapacity capacity = ReplicaCapacity.now().atMost(config.storage().maxReplicas());
         LOG.info("this node can hold {} replicas: its process may have {}", capacity.replicas(), capacity.limit());
         return new Registration(
-                new MetadataCommand.RegisterNode(
+                new RegisteredNode(
                         config.nodeId(),
                         storage.directory().directoryId(),
                         serving.address(),
                         config.addresses().raftAdvertised(),
                         capacity.replicas(),
-                        capacity.limit(),
-                        Format.NEWEST_LEVEL),
+                        capacity.limit()),
                 replica,
                 consensus.metadata(),
                 node.images(),
@@ -226,8 +225,10 @@ final class BackgroundTasks implements AutoCloseable {
         reconciling.close();
     }
 
-    private static void raise(MetadataGroup metadata, MetadataCommand.RaiseLevel command) {
-        LOG.info("every node can do cluster level {}: raising it", command.level());
+    private static void raise(MetadataGroup metadata, Command command) {
+        LOG.info(
+                "every node can do cluster level {}: raising it",
+                command.getRaiseLevel().getLevel());
         metadata.propose(command).whenComplete((reply, failure) -> {
             if (failure != null || reply instanceof MetadataReply.Refused) {
                 LOG.info("the cluster level was not raised; it is tried again: {}", failure == null ? reply : failure);

@@ -154,7 +154,7 @@ public record ClusterMembership(
         }
 
         /** The node's replicas of these partitions hold entries, and must not be found empty from now on. */
-        void begun(int nodeId, List<PartitionId> partitions) {
+        void begun(int nodeId, Set<PartitionId> partitions) {
             partitions.forEach(partition -> forget(blank, partition, nodeId));
         }
 

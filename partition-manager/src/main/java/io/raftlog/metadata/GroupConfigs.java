@@ -1,5 +1,6 @@
 package io.raftlog.metadata;
 
+import io.raftlog.metadata.v1.AlterGroupConfigs;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.Collections;
@@ -28,24 +29,24 @@ public record GroupConfigs(SortedMap<String, Map<String, String>> byGroup) {
         return byGroup.getOrDefault(groupId, Map.of());
     }
 
-    Optional<Refusal> refusal(MetadataCommand.AlterGroupConfigs command) {
-        boolean first = !command.set().isEmpty() && !byGroup.containsKey(command.groupId());
-        return first && byGroup.size() >= command.maxGroups()
+    Optional<Refusal> refusal(AlterGroupConfigs command) {
+        boolean first = !command.getSetConfigsMap().isEmpty() && !byGroup.containsKey(command.getGroupId());
+        return first && byGroup.size() >= command.getMaxGroups()
                 ? Optional.of(new Refusal(
                         ErrorCode.LIMIT_EXCEEDED,
-                        byGroup.size() + " groups have settings, and group \"" + command.groupId()
+                        byGroup.size() + " groups have settings, and group \"" + command.getGroupId()
                                 + "\" would be one more than this cluster keeps",
                         "delete the settings of unused groups with kafka-configs, or raise group.max.groups on every"
                                 + " node"))
                 : Optional.empty();
     }
 
-    GroupConfigs after(MetadataCommand.AlterGroupConfigs command) {
-        var configs = new TreeMap<>(of(command.groupId()));
-        configs.keySet().removeAll(command.unset());
-        configs.putAll(command.set());
+    GroupConfigs after(AlterGroupConfigs command) {
+        var configs = new TreeMap<>(of(command.getGroupId()));
+        command.getUnsetConfigsList().forEach(configs::remove);
+        configs.putAll(command.getSetConfigsMap());
         var next = new TreeMap<>(byGroup);
-        next.compute(command.groupId(), (groupId, before) -> configs.isEmpty() ? null : Map.copyOf(configs));
+        next.compute(command.getGroupId(), (groupId, before) -> configs.isEmpty() ? null : Map.copyOf(configs));
         return new GroupConfigs(next);
     }
 }

@@ -1,5 +1,6 @@
 package io.raftlog.metadata;
 
+import io.raftlog.metadata.v1.AppendGroupRecords;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.nio.ByteBuffer;
@@ -32,25 +33,26 @@ final class GroupLogState {
         return new GroupLogImage(epoch, endOffset, Arrays.asList(kept));
     }
 
-    MetadataReply open(MetadataCommand.OpenGroupLog command) {
-        if (command.epoch() <= epoch) {
-            return new MetadataReply.Refused(stale(command.epoch()));
+    MetadataReply open(long newEpoch) {
+        if (newEpoch <= epoch) {
+            return new MetadataReply.Refused(stale(newEpoch));
         }
-        epoch = command.epoch();
+        epoch = newEpoch;
         return new MetadataReply.GroupLogEnd(endOffset);
     }
 
-    MetadataReply append(MetadataCommand.AppendGroupRecords command) {
-        if (command.epoch() != epoch) {
-            return new MetadataReply.Refused(stale(command.epoch()));
+    MetadataReply append(AppendGroupRecords command) {
+        if (command.getEpoch() != epoch) {
+            return new MetadataReply.Refused(stale(command.getEpoch()));
         }
-        if (command.baseOffset() != endOffset) {
+        if (command.getBaseOffset() != endOffset) {
             return new MetadataReply.Refused(Refusal.of(
                     ErrorCode.NOT_COORDINATOR,
-                    "records of consumer groups were appended at offset " + command.baseOffset()
+                    "records of consumer groups were appended at offset " + command.getBaseOffset()
                             + ", their log ends at " + endOffset));
         }
-        for (GroupRecord record : command.records()) {
+        for (var message : command.getRecordsList()) {
+            GroupRecord record = MetadataCodec.fromProto(message);
             if (record.value() == null) {
                 records.remove(record.key());
             } else {

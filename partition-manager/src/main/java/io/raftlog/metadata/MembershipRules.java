@@ -1,6 +1,14 @@
 package io.raftlog.metadata;
 
+import io.raftlog.metadata.transaction.PartitionIds;
+import io.raftlog.metadata.v1.ChangeMembership;
+import io.raftlog.metadata.v1.DirectoryOfNode;
+import io.raftlog.metadata.v1.Move;
+import io.raftlog.metadata.v1.RemoveNode;
+import io.raftlog.metadata.v1.ReplicaOfNode;
+import io.raftlog.metadata.v1.ReplicasOfNode;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.HashSet;
@@ -12,7 +20,7 @@ import java.util.Optional;
  *
  * <p>Confined to one decision.
  */
-final class MembershipRules implements MembershipCommand.Cases<Decision> {
+final class MembershipRules {
     private final MetadataDraft draft;
     private final ReplicaMoves moves;
     /** As the command found it. */
@@ -24,42 +32,57 @@ final class MembershipRules implements MembershipCommand.Cases<Decision> {
         this.membership = draft.membership();
     }
 
-    @Override
-    public Decision moveReplicas(MembershipCommand.MoveReplicas command) {
-        for (MembershipCommand.Move move : command.moves()) {
-            Optional<Refusal> refusal = check(move);
+    Decision decide(ChangeMembership change) {
+        return switch (change.getChangeCase()) {
+            case MOVE_REPLICAS -> moveReplicas(change.getMoveReplicas().getMovesList());
+            case CANCEL_MOVE -> cancelMove(PartitionIds.fromProto(change.getCancelMove()));
+            case REBUILD_REPLICA -> rebuildReplica(change.getRebuildReplica());
+            case STEP_DONE -> stepDone(MetadataCodec.fromProto(change.getStepDone()));
+            case REPLICA_DELETED -> replicaDeleted(change.getReplicaDeleted());
+            case DRAIN_NODE -> drainNode(change.getDrainNode());
+            case UNDRAIN_NODE -> undrainNode(change.getUndrainNode());
+            case REMOVE_NODE -> removeNode(change.getRemoveNode());
+            case REPLICAS_BEGUN -> replicasBegun(change.getReplicasBegun());
+            case REPLACE_METADATA_REPLICA -> replaceMetadataReplica(change.getReplaceMetadataReplica());
+            case METADATA_REPLICA_REMOVED -> metadataReplicaRemoved(change.getMetadataReplicaRemoved());
+            case CHANGE_NOT_SET -> throw new IllegalArgumentException("empty membership change");
+        };
+    }
+
+    private Decision moveReplicas(List<Move> requested) {
+        for (Move move : requested) {
+            PartitionId partition = PartitionIds.fromProto(move.getPartition());
+            Optional<Refusal> refusal = check(partition, move.getTargetList());
             if (refusal.isPresent()) {
                 return draft.refused(refusal.get());
             }
-            if (membership.reassignment(move.partition()).isEmpty()) {
-                moves.towards(move.partition(), move.target());
+            if (membership.reassignment(partition).isEmpty()) {
+                moves.towards(partition, move.getTargetList());
             }
         }
         return moves.settled();
     }
 
-    private Optional<Refusal> check(MembershipCommand.Move move) {
-        PartitionId partition = move.partition();
+    private Optional<Refusal> check(PartitionId partition, List<Integer> target) {
         List<Integer> now = draft.replicas().get(partition);
         if (now == null) {
             return unknown(partition);
         }
         Optional<Reassignment> underWay = membership.reassignment(partition);
-        if (underWay.isPresent() && !underWay.get().target().equals(move.target())) {
+        if (underWay.isPresent() && !underWay.get().target().equals(target)) {
             return Optional.of(new Refusal(
                     ErrorCode.CHANGE_IN_PROGRESS,
                     "replicas of " + name(partition) + " are being moved to "
                             + underWay.get().target() + " already",
                     "wait for that, or cancel it: raftlog partition cancel " + name(partition)));
         }
-        if (move.target().size() != now.size()
-                || new HashSet<>(move.target()).size() != move.target().size()) {
+        if (target.size() != now.size() || new HashSet<>(target).size() != target.size()) {
             return Optional.of(new Refusal(
                     ErrorCode.INVALID_PLACEMENT,
-                    move.target() + " are not " + now.size() + " different nodes for " + name(partition),
+                    target + " are not " + now.size() + " different nodes for " + name(partition),
                     "a move keeps the number of replicas; it is " + now.size()));
         }
-        for (int nodeId : move.target()) {
+        for (int nodeId : target) {
             if (!now.contains(nodeId) && !draft.activeNodes().contains(nodeId)) {
                 return Optional.of(draft.nodes().containsKey(nodeId) ? leaves(nodeId) : unknownNode(nodeId));
             }
@@ -67,19 +90,18 @@ final class MembershipRules implements MembershipCommand.Cases<Decision> {
         return Optional.empty();
     }
 
-    @Override
-    public Decision cancelMove(MembershipCommand.CancelMove command) {
-        if (!draft.replicas().containsKey(command.partition())) {
-            return draft.refused(unknown(command.partition()).orElseThrow());
+    private Decision cancelMove(PartitionId partition) {
+        if (!draft.replicas().containsKey(partition)) {
+            return draft.refused(unknown(partition).orElseThrow());
         }
-        Reassignment underWay = membership.reassignment(command.partition()).orElse(null);
+        Reassignment underWay = membership.reassignment(partition).orElse(null);
         if (underWay == null || underWay.phase() == Reassignment.Phase.REVERTING) {
             return draft.done();
         }
         if (underWay.isRebuild()) {
             return refuse(
                     ErrorCode.CHANGE_IN_PROGRESS,
-                    "the replica of " + name(command.partition()) + " on node " + underWay.incoming()
+                    "the replica of " + name(partition) + " on node " + underWay.incoming()
                             + " is being rebuilt; until that is done there is one copy less",
                     "see how far it is: raftlog partition list");
         }
@@ -90,10 +112,11 @@ final class MembershipRules implements MembershipCommand.Cases<Decision> {
         return moves.settled();
     }
 
-    @Override
-    public Decision rebuildReplica(MembershipCommand.RebuildReplica command) {
-        Reassignment step = membership.reassignment(command.partition()).orElse(null);
-        if (step != null && step.incoming() == command.nodeId()) {
+    private Decision rebuildReplica(ReplicaOfNode replica) {
+        PartitionId partition = PartitionIds.fromProto(replica.getPartition());
+        int nodeId = replica.getNodeId();
+        Reassignment step = membership.reassignment(partition).orElse(null);
+        if (step != null && step.incoming() == nodeId) {
             if (step.phase() == Reassignment.Phase.REVERTING) {
                 return draft.done(); // It is being removed already.
             }
@@ -104,27 +127,25 @@ final class MembershipRules implements MembershipCommand.Cases<Decision> {
                 return moves.settled();
             }
         }
-        if (!draft.holds(command.partition(), command.nodeId())) {
+        if (!draft.holds(partition, nodeId)) {
             return refuse(
                     ErrorCode.INVALID_PLACEMENT,
-                    "node " + command.nodeId() + " holds no replica of " + name(command.partition()),
+                    "node " + nodeId + " holds no replica of " + name(partition),
                     "see who does: raftlog partition list");
         }
         if (step != null) {
-            return step.isRebuild() && step.involves(command.nodeId())
+            return step.isRebuild() && step.involves(nodeId)
                     ? draft.done()
                     : refuse(
                             ErrorCode.CHANGE_IN_PROGRESS,
-                            name(command.partition()) + " has another change of replicas in progress",
+                            name(partition) + " has another change of replicas in progress",
                             "wait for it to end: raftlog partition list");
         }
-        moves.rebuild(command.partition(), command.nodeId());
+        moves.rebuild(partition, nodeId);
         return moves.settled();
     }
 
-    @Override
-    public Decision stepDone(MembershipCommand.StepDone command) {
-        Reassignment step = command.step();
+    private Decision stepDone(Reassignment step) {
         Optional<Reassignment> underWay = membership.reassignment(step.partition());
         boolean calledOffTooLate = step.phase() == Reassignment.Phase.ADDING
                 && underWay.equals(Optional.of(step.in(Reassignment.Phase.REVERTING)));
@@ -155,40 +176,38 @@ final class MembershipRules implements MembershipCommand.Cases<Decision> {
         moves.towards(step.partition(), step.target());
     }
 
-    @Override
-    public Decision replicaDeleted(MembershipCommand.ReplicaDeleted command) {
-        if (membership.hasLeft(command.partition(), command.nodeId())) {
-            draft.change(it -> it.replicaDeleted(command.partition(), command.nodeId()));
+    private Decision replicaDeleted(ReplicaOfNode replica) {
+        PartitionId partition = PartitionIds.fromProto(replica.getPartition());
+        int nodeId = replica.getNodeId();
+        if (membership.hasLeft(partition, nodeId)) {
+            draft.change(it -> it.replicaDeleted(partition, nodeId));
         }
         return draft.done();
     }
 
-    @Override
-    public Decision drainNode(MembershipCommand.DrainNode command) {
-        return draft.nodes().containsKey(command.nodeId())
-                ? leave(command.nodeId(), NodeState.DRAINING)
-                : draft.refused(unknownNode(command.nodeId()));
+    private Decision drainNode(int nodeId) {
+        return draft.nodes().containsKey(nodeId)
+                ? leave(nodeId, NodeState.DRAINING)
+                : draft.refused(unknownNode(nodeId));
     }
 
-    @Override
-    public Decision undrainNode(MembershipCommand.UndrainNode command) {
-        if (!draft.nodes().containsKey(command.nodeId())) {
-            return draft.refused(unknownNode(command.nodeId()));
+    private Decision undrainNode(int nodeId) {
+        if (!draft.nodes().containsKey(nodeId)) {
+            return draft.refused(unknownNode(nodeId));
         }
-        if (membership.state(command.nodeId()) == NodeState.ACTIVE) {
+        if (membership.state(nodeId) == NodeState.ACTIVE) {
             return draft.done();
         }
-        draft.change(it -> it.setState(command.nodeId(), NodeState.ACTIVE));
+        draft.change(it -> it.setState(nodeId, NodeState.ACTIVE));
         membership.reassignments().values().stream()
-                .filter(move -> !move.isRebuild() && move.outgoing() == command.nodeId())
+                .filter(move -> !move.isRebuild() && move.outgoing() == nodeId)
                 .filter(move -> move.phase() == Reassignment.Phase.QUEUED)
                 .forEach(moves::callOff);
         return moves.settled();
     }
 
-    @Override
-    public Decision removeNode(MembershipCommand.RemoveNode command) {
-        int nodeId = command.nodeId();
+    private Decision removeNode(RemoveNode command) {
+        int nodeId = command.getNodeId();
         if (!draft.nodes().containsKey(nodeId)) {
             // It is deleted, or never existed: there is nothing left to do.
             return draft.done();
@@ -196,7 +215,7 @@ final class MembershipRules implements MembershipCommand.Cases<Decision> {
         if (draft.nodes().size() == 1) {
             return refuse(ErrorCode.INVALID_PLACEMENT, "node " + nodeId + " is the only one", "");
         }
-        if (!command.moveReplicas() && !moves.isEmpty(nodeId)) {
+        if (!command.getMoveReplicas() && !moves.isEmpty(nodeId)) {
             return refuse(
                     ErrorCode.NODE_IN_USE,
                     "node " + nodeId + " holds replicas",
@@ -234,16 +253,14 @@ final class MembershipRules implements MembershipCommand.Cases<Decision> {
      * Always a change, even one without effect. A replica whose snapshot has an older format knows no blank replicas, and
      * all replicas must count the same number of changes.
      */
-    @Override
-    public Decision replicasBegun(MembershipCommand.ReplicasBegun command) {
-        draft.change(it -> it.begun(command.nodeId(), command.partitions()));
+    private Decision replicasBegun(ReplicasOfNode replicas) {
+        draft.change(it -> it.begun(replicas.getNodeId(), PartitionIds.fromProto(replicas.getPartitionsList())));
         return draft.done();
     }
 
-    @Override
-    public Decision replaceMetadataReplica(MembershipCommand.ReplaceMetadataReplica command) {
-        RegisteredNode node = draft.nodes().get(command.nodeId());
-        if (node == null || !node.directoryId().equals(command.directoryId())) {
+    private Decision replaceMetadataReplica(DirectoryOfNode directory) {
+        RegisteredNode node = draft.nodes().get(directory.getNodeId());
+        if (node == null || !node.directoryId().equals(ByteStrings.uuid(directory.getDirectoryId()))) {
             // The node registers again with that directory and has to wait then.
             return draft.done();
         }
@@ -251,14 +268,13 @@ final class MembershipRules implements MembershipCommand.Cases<Decision> {
         return moves.settled();
     }
 
-    @Override
-    public Decision metadataReplicaRemoved(MembershipCommand.MetadataReplicaRemoved command) {
-        RegisteredNode node = draft.nodes().get(command.nodeId());
+    private Decision metadataReplicaRemoved(int nodeId) {
+        RegisteredNode node = draft.nodes().get(nodeId);
         // Until its new directory is accepted, the node must not get replicas or be added again.
-        if (node == null || !node.directoryId().equals(membership.lostMetadata().get(command.nodeId()))) {
+        if (node == null || !node.directoryId().equals(membership.lostMetadata().get(nodeId))) {
             return draft.done();
         }
-        draft.change(it -> it.metadataReplicaRemoved(command.nodeId()));
+        draft.change(it -> it.metadataReplicaRemoved(nodeId));
         return moves.settled();
     }
 

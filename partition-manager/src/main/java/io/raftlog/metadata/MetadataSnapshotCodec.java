@@ -1,26 +1,47 @@
 package io.raftlog.metadata;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftlog.format.Format;
+import io.raftlog.metadata.transaction.PartitionIds;
 import io.raftlog.metadata.transaction.Transaction;
+import io.raftlog.metadata.v1.ReplicaOfNode;
 import io.raftlog.metadata.v1.Snapshot;
 import io.raftlog.metadata.v1.SnapshotGroupConfigs;
 import io.raftlog.metadata.v1.SnapshotGroupRecord;
+import io.raftlog.metadata.v1.SnapshotMembership;
 import io.raftlog.metadata.v1.SnapshotNode;
 import io.raftlog.metadata.v1.SnapshotPartition;
 import io.raftlog.metadata.v1.SnapshotTopic;
+import io.raftlog.metadata.v1.SnapshotTransaction;
 import io.raftlog.metadata.v1.SnapshotTransactionSender;
+import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.raft.EntryPosition;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
 import java.util.stream.Collectors;
 
-/** Encodes snapshots; see {@code metadata.proto}. */
+/** Serializes snapshots of the metadata; see {@code metadata.proto}. */
 final class MetadataSnapshotCodec {
+    /** Indexed by the number that a snapshot stores. New phases are appended. */
+    private static final List<Transaction.Phase> PHASES = List.of(
+            Transaction.Phase.EMPTY,
+            Transaction.Phase.ONGOING,
+            Transaction.Phase.PREPARE_COMMIT,
+            Transaction.Phase.PREPARE_ABORT,
+            Transaction.Phase.COMPLETE_COMMIT,
+            Transaction.Phase.COMPLETE_ABORT);
+
     private MetadataSnapshotCodec() {}
 
     static ByteBuffer encode(MetadataSnapshot snapshot) {
@@ -31,7 +52,7 @@ final class MetadataSnapshotCodec {
                 .setVersion(image.version())
                 .setLevel(image.level())
                 .setNextProducerId(image.nextProducerId())
-                .setMembership(MembershipSnapshotCodec.encode(image.membership()));
+                .setMembership(encode(image.membership()));
         image.nodes().values().forEach(node -> builder.addNodes(encode(node)));
         image.topics().values().forEach(topic -> builder.addTopics(encode(topic)));
         image.deletedTopics().stream().sorted().map(ByteStrings::of).forEach(builder::addDeletedTopics);
@@ -42,7 +63,7 @@ final class MetadataSnapshotCodec {
         encode(snapshot.groups(), builder);
         snapshot.transactions().stream()
                 .sorted(Comparator.comparing(Transaction::id))
-                .map(TransactionCodec::encode)
+                .map(MetadataSnapshotCodec::encode)
                 .forEach(builder::addTransactions);
         snapshot.transactionSenders()
                 .forEach((sender, number) -> builder.addTransactionSenders(
@@ -60,7 +81,7 @@ final class MetadataSnapshotCodec {
         }
         if (snapshot.getLevel() > Format.NEWEST_LEVEL) {
             throw new IllegalArgumentException("metadata of cluster level " + snapshot.getLevel()
-                    + ", this version can do " + Format.NEWEST_LEVEL + ": upgrade this node");
+                    + ", this version supports level " + Format.NEWEST_LEVEL + ": upgrade this node");
         }
         var nodes = new TreeMap<Integer, RegisteredNode>();
         snapshot.getNodesList().forEach(node -> nodes.put(node.getNodeId(), decode(node)));
@@ -77,7 +98,7 @@ final class MetadataSnapshotCodec {
                         snapshot.getVersion(),
                         Math.max(1, snapshot.getLevel()),
                         nodes,
-                        membership(snapshot),
+                        decode(snapshot.getMembership()),
                         topics,
                         snapshot.getDeletedTopicsList().stream()
                                 .map(ByteStrings::uuid)
@@ -86,7 +107,7 @@ final class MetadataSnapshotCodec {
                         snapshot.getNextProducerId()),
                 decodeGroups(snapshot),
                 snapshot.getTransactionsList().stream()
-                        .map(TransactionCodec::decode)
+                        .map(MetadataSnapshotCodec::decode)
                         .toList(),
                 senders);
     }
@@ -96,7 +117,7 @@ final class MetadataSnapshotCodec {
         for (GroupLogImage.Kept kept : groups.records()) {
             builder.addGroupRecords(SnapshotGroupRecord.newBuilder()
                     .setOffset(kept.offset())
-                    .setRecord(MetadataCodec.groupRecord(kept.record())));
+                    .setRecord(MetadataCodec.toProto(kept.record())));
         }
     }
 
@@ -106,24 +127,16 @@ final class MetadataSnapshotCodec {
                 snapshot.getGroupLogEndOffset(),
                 snapshot.getGroupRecordsList().stream()
                         .map(kept ->
-                                new GroupLogImage.Kept(kept.getOffset(), MetadataCodec.groupRecord(kept.getRecord())))
+                                new GroupLogImage.Kept(kept.getOffset(), MetadataCodec.fromProto(kept.getRecord())))
                         .toList());
-    }
-
-    private static ClusterMembership membership(Snapshot snapshot) {
-        try {
-            return MembershipSnapshotCodec.decode(snapshot.getMembership());
-        } catch (IllegalStateException e) {
-            throw new IllegalArgumentException("not a snapshot of the metadata", e);
-        }
     }
 
     private static SnapshotNode encode(RegisteredNode node) {
         return SnapshotNode.newBuilder()
                 .setNodeId(node.nodeId())
                 .setDirectoryId(ByteStrings.of(node.directoryId()))
-                .setClientAddress(MetadataCodec.address(node.clientAddress()))
-                .setRaftAddress(MetadataCodec.address(node.raftAddress()))
+                .setClientAddress(MetadataCodec.toProto(node.clientAddress()))
+                .setRaftAddress(MetadataCodec.toProto(node.raftAddress()))
                 .setMaxReplicas(node.maxReplicas())
                 .setReplicaLimit(node.replicaLimit())
                 .build();
@@ -133,8 +146,8 @@ final class MetadataSnapshotCodec {
         return new RegisteredNode(
                 node.getNodeId(),
                 ByteStrings.uuid(node.getDirectoryId()),
-                MetadataCodec.address(node.getClientAddress()),
-                MetadataCodec.address(node.getRaftAddress()),
+                MetadataCodec.fromProto(node.getClientAddress()),
+                MetadataCodec.fromProto(node.getRaftAddress()),
                 node.getMaxReplicas(),
                 node.getReplicaLimit());
     }
@@ -162,5 +175,111 @@ final class MetadataSnapshotCodec {
                         .toList(),
                 new TreeMap<>(topic.getConfigsMap()),
                 topic.getCreatedAtMs());
+    }
+
+    private static SnapshotMembership encode(ClusterMembership membership) {
+        SortedMap<Integer, SnapshotMembership.Node.Builder> nodes = new TreeMap<>();
+        membership
+                .states()
+                .forEach((id, state) -> node(nodes, id).setState(SnapshotMembership.State.valueOf(state.name())));
+        membership
+                .lostMetadata()
+                .forEach((id, directory) -> node(nodes, id).setLostMetadata(ByteStrings.of(directory)));
+        membership.removed().forEach((id, directory) -> node(nodes, id).setRemovedDirectory(ByteStrings.of(directory)));
+        SnapshotMembership.Builder snapshot = SnapshotMembership.newBuilder();
+        nodes.values().forEach(snapshot::addNodes);
+        membership.reassignments().values().forEach(step -> snapshot.addReassignments(MetadataCodec.toProto(step)));
+        return snapshot.addAllDeparted(encode(membership.departed()))
+                .addAllBlank(encode(membership.blank()))
+                .build();
+    }
+
+    private static List<ReplicaOfNode> encode(Map<PartitionId, SortedSet<Integer>> replicas) {
+        List<ReplicaOfNode> encoded = new ArrayList<>();
+        replicas.forEach(
+                (partition, nodeIds) -> nodeIds.forEach(nodeId -> encoded.add(Commands.replica(partition, nodeId))));
+        return encoded;
+    }
+
+    private static ClusterMembership decode(SnapshotMembership snapshot) {
+        SortedMap<Integer, NodeState> states = new TreeMap<>();
+        SortedMap<Integer, UUID> lost = new TreeMap<>();
+        SortedMap<Integer, UUID> removed = new TreeMap<>();
+        for (SnapshotMembership.Node node : snapshot.getNodesList()) {
+            NodeState state = NodeState.valueOf(node.getState().name());
+            if (state != NodeState.ACTIVE) {
+                states.put(node.getNodeId(), state);
+            }
+            putIfSet(lost, node.getNodeId(), node.getLostMetadata());
+            putIfSet(removed, node.getNodeId(), node.getRemovedDirectory());
+        }
+        Map<PartitionId, Reassignment> reassignments = new LinkedHashMap<>();
+        snapshot.getReassignmentsList().stream()
+                .map(MetadataCodec::fromProto)
+                .forEach(step -> reassignments.put(step.partition(), step));
+        return new ClusterMembership(
+                states,
+                reassignments,
+                decode(snapshot.getDepartedList()),
+                decode(snapshot.getBlankList()),
+                lost,
+                removed);
+    }
+
+    private static Map<PartitionId, SortedSet<Integer>> decode(List<ReplicaOfNode> replicas) {
+        Map<PartitionId, SortedSet<Integer>> decoded = new LinkedHashMap<>();
+        for (ReplicaOfNode replica : replicas) {
+            decoded.computeIfAbsent(PartitionIds.fromProto(replica.getPartition()), id -> new TreeSet<>())
+                    .add(replica.getNodeId());
+        }
+        return decoded;
+    }
+
+    private static SnapshotMembership.Node.Builder node(
+            SortedMap<Integer, SnapshotMembership.Node.Builder> nodes, int nodeId) {
+        return nodes.computeIfAbsent(
+                nodeId, id -> SnapshotMembership.Node.newBuilder().setNodeId(id));
+    }
+
+    private static void putIfSet(SortedMap<Integer, UUID> directories, int nodeId, ByteString directory) {
+        if (!directory.isEmpty()) {
+            directories.put(nodeId, ByteStrings.uuid(directory));
+        }
+    }
+
+    private static SnapshotTransaction encode(Transaction transaction) {
+        return SnapshotTransaction.newBuilder()
+                .setId(transaction.id())
+                .setProducerId(transaction.producerId())
+                .setEpoch(transaction.epoch())
+                .setPreviousEpoch(transaction.previousEpoch())
+                .setPreviousProducerId(transaction.previousProducerId())
+                .setTimeoutMs(transaction.timeoutMs())
+                .setPhase(PHASES.indexOf(transaction.phase()))
+                .setNumber(transaction.number())
+                .addAllPartitions(PartitionIds.toProto(transaction.partitions()))
+                .setOffsets(transaction.offsets())
+                .setStartedAtMs(transaction.startedAtMs())
+                .setChangedAtMs(transaction.changedAtMs())
+                .build();
+    }
+
+    private static Transaction decode(SnapshotTransaction transaction) {
+        if (transaction.getPhase() < 0 || transaction.getPhase() >= PHASES.size()) {
+            throw new IllegalArgumentException("a transaction in phase " + transaction.getPhase());
+        }
+        return new Transaction(
+                transaction.getId(),
+                transaction.getProducerId(),
+                (short) transaction.getEpoch(),
+                (short) transaction.getPreviousEpoch(),
+                transaction.getPreviousProducerId(),
+                transaction.getTimeoutMs(),
+                PHASES.get(transaction.getPhase()),
+                transaction.getNumber(),
+                PartitionIds.fromProto(transaction.getPartitionsList()),
+                transaction.getOffsets(),
+                transaction.getStartedAtMs(),
+                transaction.getChangedAtMs());
     }
 }

@@ -2,13 +2,20 @@ package io.raftlog.metadata;
 
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transactions;
+import io.raftlog.metadata.v1.AlterGroupConfigs;
+import io.raftlog.metadata.v1.ChangeTransactions;
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.metadata.v1.Move;
+import io.raftlog.metadata.v1.RaiseLevel;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 
 /**
  * The metadata of a cluster, the log of its consumer groups, and its transactions. Pure: no files, clock or randomness, so all replicas
@@ -69,129 +76,106 @@ public final class MetadataState {
         return senders.all();
     }
 
-    /** Carries out a command, or refuses it and changes nothing. */
-    public MetadataReply apply(MetadataCommand command) {
-        Decision decision = command.match(new Decider());
+    /** Applies a command. A refused command changes nothing. */
+    public MetadataReply apply(Command command) {
+        Decision decision = decide(command);
         image = decision.next();
         return decision.reply();
     }
 
-    /** The moves after which all nodes hold and lead about equally many replicas. */
-    public static List<MembershipCommand.Move> movesToEvenOut(MetadataImage image) {
+    /** The moves that balance replicas and preferred leaders across the nodes. */
+    public static List<Move> movesToEvenOut(MetadataImage image) {
         return new ReplicaMoves(new MetadataDraft(image))
                 .plan()
                 .evenOut(image.membership().reassignments().keySet());
     }
 
-    private final class Decider implements MetadataCommand.Cases<Decision> {
-        @Override
-        public Decision registerNode(MetadataCommand.RegisterNode command) {
-            return new RegistrationRules(draft()).register(command);
-        }
+    private Decision decide(Command command) {
+        return switch (command.getCommandCase()) {
+            case REGISTER_NODE -> new RegistrationRules(draft()).register(command.getRegisterNode());
+            case CREATE_TOPIC -> new TopicDecisions(draft()).create(command.getCreateTopic());
+            case ALTER_TOPIC -> new TopicDecisions(draft()).alter(command.getAlterTopic());
+            case DELETE_TOPIC ->
+                deleteTopic(ByteStrings.uuid(command.getDeleteTopic().getTopicId()));
+            case ALTER_GROUP_CONFIGS -> alterGroupConfigs(command.getAlterGroupConfigs());
+            case ALLOCATE_PRODUCER_IDS ->
+                allocateProducerIds(command.getAllocateProducerIds().getCount());
+            case BARRIER -> new Decision(image, new MetadataReply.Done(image.version()));
+            case RAISE_LEVEL -> raiseLevel(command.getRaiseLevel());
+            case OPEN_GROUP_LOG ->
+                new Decision(image, groupLog.open(command.getOpenGroupLog().getEpoch()));
+            case APPEND_GROUP_RECORDS -> new Decision(image, groupLog.append(command.getAppendGroupRecords()));
+            case CHANGE_TRANSACTIONS -> changeTransactions(command.getChangeTransactions());
+            case MEMBERSHIP -> new MembershipRules(draft()).decide(command.getMembership());
+            case COMMAND_NOT_SET -> throw new IllegalArgumentException("empty command");
+        };
+    }
 
-        @Override
-        public Decision createTopic(MetadataCommand.CreateTopic command) {
-            return new TopicDecisions(draft()).create(command);
+    private Decision deleteTopic(UUID topicId) {
+        Decision decision = new TopicDecisions(draft()).delete(topicId);
+        if (decision.next().topic(topicId).isEmpty()) {
+            transactions.topicDeleted(topicId);
         }
+        return decision;
+    }
 
-        @Override
-        public Decision alterTopic(MetadataCommand.AlterTopic command) {
-            return new TopicDecisions(draft()).alter(command);
+    private Decision alterGroupConfigs(AlterGroupConfigs command) {
+        MetadataDraft draft = draft();
+        return image.groupConfigs().refusal(command).map(draft::refused).orElseGet(() -> {
+            draft.configure(image.groupConfigs().after(command));
+            return draft.done();
+        });
+    }
+
+    private Decision allocateProducerIds(int count) {
+        MetadataDraft draft = draft();
+        if (count < 1 || count > MAX_PRODUCER_ID_BLOCK) {
+            return draft.refused(Refusal.of(
+                    ErrorCode.INVALID_REQUEST, count + " producer ids are not in 1.." + MAX_PRODUCER_ID_BLOCK));
         }
+        long first = draft.allocateProducerIds(count);
+        return draft.replied(new MetadataReply.ProducerIds(first, first + count));
+    }
 
-        @Override
-        public Decision deleteTopic(MetadataCommand.DeleteTopic command) {
-            Decision decision = new TopicDecisions(draft()).delete(command);
-            if (decision.next().topic(command.topicId()).isEmpty()) {
-                transactions.topicDeleted(command.topicId());
-            }
-            return decision;
-        }
-
-        @Override
-        public Decision alterGroupConfigs(MetadataCommand.AlterGroupConfigs command) {
-            MetadataDraft draft = draft();
-            return image.groupConfigs().refusal(command).map(draft::refused).orElseGet(() -> {
-                draft.configure(image.groupConfigs().after(command));
-                return draft.done();
-            });
-        }
-
-        @Override
-        public Decision allocateProducerIds(MetadataCommand.AllocateProducerIds command) {
-            MetadataDraft draft = draft();
-            if (command.count() < 1 || command.count() > MAX_PRODUCER_ID_BLOCK) {
-                return draft.refused(Refusal.of(
-                        ErrorCode.INVALID_REQUEST,
-                        command.count() + " producer ids are not in 1.." + MAX_PRODUCER_ID_BLOCK));
-            }
-            long first = draft.allocateProducerIds(command.count());
-            return draft.replied(new MetadataReply.ProducerIds(first, first + command.count()));
-        }
-
-        @Override
-        public Decision barrier(MetadataCommand.Barrier command) {
-            return new Decision(image, new MetadataReply.Done(image.version()));
-        }
-
-        @Override
-        public Decision raiseLevel(MetadataCommand.RaiseLevel command) {
-            MetadataDraft draft = draft();
-            if (command.level() <= image.level()) {
-                return draft.done();
-            }
-            Set<Integer> others = new TreeSet<>(image.nodes().keySet());
-            others.removeAll(command.ableNodes());
-            if (!others.isEmpty()) {
-                return draft.refused(new Refusal(
-                        ErrorCode.LEVEL_TOO_LOW,
-                        "not known of nodes " + others + " whether they can do cluster level " + command.level(),
-                        "see the nodes: raftlog cluster upgrade"));
-            }
-            draft.raiseLevel(command.level());
+    private Decision raiseLevel(RaiseLevel command) {
+        MetadataDraft draft = draft();
+        if (command.getLevel() <= image.level()) {
             return draft.done();
         }
-
-        @Override
-        public Decision openGroupLog(MetadataCommand.OpenGroupLog command) {
-            return new Decision(image, groupLog.open(command));
+        Set<Integer> unconfirmed = new TreeSet<>(image.nodes().keySet());
+        command.getAbleNodesList().forEach(unconfirmed::remove);
+        if (!unconfirmed.isEmpty()) {
+            return draft.refused(new Refusal(
+                    ErrorCode.LEVEL_TOO_LOW,
+                    "nodes " + unconfirmed + " are not known to support cluster level " + command.getLevel(),
+                    "see the nodes: raftlog cluster upgrade"));
         }
+        draft.raiseLevel(command.getLevel());
+        return draft.done();
+    }
 
-        @Override
-        public Decision appendGroupRecords(MetadataCommand.AppendGroupRecords command) {
-            return new Decision(image, groupLog.append(command));
+    private Decision changeTransactions(ChangeTransactions command) {
+        if (command.getCoordinator() != 0 && command.getCoordinator() != groupLog.epoch()) {
+            return draft().refused(groupLog.stale(command.getCoordinator()));
         }
+        if (!senders.isNew(command)) {
+            return draft().refused(Refusal.of(
+                    ErrorCode.METADATA_UNAVAILABLE, "these commands were applied before, and their results are lost"));
+        }
+        return new Decision(
+                image,
+                new MetadataReply.Transactions(command.getChangesList().stream()
+                        .map(change -> transactions.apply(change, this::exists))
+                        .toList()));
+    }
 
-        @Override
-        public Decision changeTransactions(MetadataCommand.ChangeTransactions command) {
-            if (command.coordinator() != 0 && command.coordinator() != groupLog.epoch()) {
-                return draft().refused(groupLog.stale(command.coordinator()));
-            }
-            if (!senders.isNew(command)) {
-                return draft().refused(Refusal.of(
-                        ErrorCode.METADATA_UNAVAILABLE,
-                        "these commands were carried out before; what came of it is lost"));
-            }
-            return new Decision(
-                    image,
-                    new MetadataReply.Transactions(command.changes().stream()
-                            .map(change -> transactions.apply(change, this::exists))
-                            .toList()));
-        }
+    private boolean exists(PartitionId partition) {
+        return image.topic(partition.topicId())
+                .filter(topic -> partition.partition() < topic.partitions().size())
+                .isPresent();
+    }
 
-        private boolean exists(PartitionId partition) {
-            return image.topic(partition.topicId())
-                    .filter(topic -> partition.partition() < topic.partitions().size())
-                    .isPresent();
-        }
-
-        @Override
-        public Decision membership(MembershipCommand command) {
-            return command.matchMembership(new MembershipRules(draft()));
-        }
-
-        private MetadataDraft draft() {
-            return new MetadataDraft(image);
-        }
+    private MetadataDraft draft() {
+        return new MetadataDraft(image);
     }
 }

@@ -1,5 +1,6 @@
 package io.raftlog.metadata;
 
+import io.raftlog.metadata.v1.Move;
 import io.raftlog.model.PartitionId;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -49,7 +50,7 @@ final class RebalancePlan {
     }
 
     /** The moves that balance replicas and leaders, without changing these partitions. */
-    List<MembershipCommand.Move> evenOut(Collection<PartitionId> fixed) {
+    List<Move> evenOut(Collection<PartitionId> fixed) {
         Map<PartitionId, List<Integer>> before = new LinkedHashMap<>(placed);
         List<PartitionId> free =
                 placed.keySet().stream().filter(id -> !fixed.contains(id)).toList();
@@ -59,7 +60,7 @@ final class RebalancePlan {
         }
         return free.stream()
                 .filter(partition -> !placed(partition).equals(before.get(partition)))
-                .map(partition -> new MembershipCommand.Move(partition, placed(partition)))
+                .map(partition -> Commands.move(partition, placed(partition)))
                 .toList();
     }
 

@@ -1,5 +1,6 @@
 package io.raftlog.metadata;
 
+import io.raftlog.metadata.v1.RegisterNode;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 
@@ -20,20 +21,14 @@ final class RegistrationRules {
         this.draft = draft;
     }
 
-    Decision register(MetadataCommand.RegisterNode command) {
-        RegisteredNode asked = new RegisteredNode(
-                command.nodeId(),
-                command.directoryId(),
-                command.clientAddress(),
-                command.raftAddress(),
-                command.maxReplicas(),
-                command.replicaLimit());
-        RegisteredNode known = draft.nodes().get(command.nodeId());
+    Decision register(RegisterNode command) {
+        RegisteredNode asked = MetadataCodec.fromProto(command);
+        RegisteredNode known = draft.nodes().get(asked.nodeId());
         int level = draft.before().level();
-        if (Math.max(1, command.newestLevel()) < level) {
+        if (Math.max(1, command.getNewestLevel()) < level) {
             return refuse(
                     ErrorCode.VERSION_TOO_OLD,
-                    "the cluster is at level " + level + ", and node " + command.nodeId()
+                    "the cluster is at level " + level + ", and node " + asked.nodeId()
                             + " runs a version that does not know it",
                     "install the version that the other nodes run, see raftlog cluster upgrade");
         }

@@ -1,5 +1,6 @@
 package io.raftlog.metadata;
 
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.raft.RaftGroupHandle;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +18,7 @@ record ReplicatedGroupLog(RaftGroupHandle group, Supplier<GroupLogImage> image) 
     @Override
     public CompletableFuture<GroupLogImage> open() {
         long epoch = image.get().epoch() + 1;
-        return propose(new MetadataCommand.OpenGroupLog(epoch)).thenApply(end -> opened(epoch, end));
+        return propose(Commands.openGroupLog(epoch)).thenApply(end -> opened(epoch, end));
     }
 
     private GroupLogImage opened(long epoch, long endOffset) {
@@ -31,7 +32,7 @@ record ReplicatedGroupLog(RaftGroupHandle group, Supplier<GroupLogImage> image) 
 
     @Override
     public CompletableFuture<Long> append(long epoch, long baseOffset, List<GroupRecord> records) {
-        return propose(new MetadataCommand.AppendGroupRecords(epoch, baseOffset, records));
+        return propose(Commands.appendGroupRecords(epoch, baseOffset, records));
     }
 
     @Override
@@ -39,7 +40,7 @@ record ReplicatedGroupLog(RaftGroupHandle group, Supplier<GroupLogImage> image) 
         return group.readBarrier();
     }
 
-    private CompletableFuture<Long> propose(MetadataCommand command) {
+    private CompletableFuture<Long> propose(Command command) {
         return endOffset(group.propose(MetadataCodec.encodeCommand(command, group.clusterLevel()), List.of())
                 .thenApply(MetadataCodec::decodeReply));
     }

@@ -5,12 +5,10 @@ import static org.apache.kafka.common.config.ConfigDef.Range.between;
 
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
-import io.raftlog.record.RecordBatch;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.apache.kafka.common.config.ConfigDef;
@@ -132,40 +130,11 @@ public final class TopicConfigs {
                     "How far a record's timestamp may be after the time at which it is appended. A batch with a"
                             + " later one is refused. Retention ignores such timestamps of existing records.");
 
-    /** The keys of command format 1: see {@link MetadataCodec#FORMAT}. */
-    private static final Set<String> FIRST_KEYS = Set.of(
-            TopicConfig.MAX_MESSAGE_BYTES_CONFIG,
-            TopicConfig.CLEANUP_POLICY_CONFIG,
-            TopicConfig.RETENTION_MS_CONFIG,
-            TopicConfig.RETENTION_BYTES_CONFIG,
-            TopicConfig.SEGMENT_BYTES_CONFIG,
-            TopicConfig.SEGMENT_MS_CONFIG,
-            TopicConfig.DELETE_RETENTION_MS_CONFIG,
-            TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG,
-            TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG,
-            TopicConfig.MIN_CLEANABLE_DIRTY_RATIO_CONFIG);
-
     private TopicConfigs() {}
 
     /** Type, default, range and meaning of every key. */
     public static ConfigDef definitions() {
         return new ConfigDef(DEFINITIONS);
-    }
-
-    /** The lowest format of a command that may give this key this value. */
-    static int firstFormat(String key, String value) {
-        boolean newValue = key.equals(TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG)
-                ? value.strip().equals(LOG_APPEND_TIME)
-                : key.equals(TopicConfig.MAX_MESSAGE_BYTES_CONFIG) && isAbove(value, RecordBatch.DEFAULT_MAX_BYTES);
-        return newValue ? 3 : FIRST_KEYS.contains(key) ? 1 : 2;
-    }
-
-    private static boolean isAbove(String number, int limit) {
-        try {
-            return Integer.parseInt(number.strip()) > limit;
-        } catch (NumberFormatException e) {
-            return false; // Every version refuses it.
-        }
     }
 
     /** Why these cannot be a topic's settings; empty if they can. */

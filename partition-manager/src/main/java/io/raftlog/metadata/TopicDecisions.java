@@ -1,13 +1,17 @@
 package io.raftlog.metadata;
 
+import io.raftlog.metadata.v1.AlterTopic;
+import io.raftlog.metadata.v1.AssignedNodes;
+import io.raftlog.metadata.v1.CreateTopic;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 
 /**
  * Decides commands that create, alter and delete topics.
@@ -21,48 +25,51 @@ final class TopicDecisions {
         this.draft = draft;
     }
 
-    Decision create(MetadataCommand.CreateTopic command) {
-        if (draft.wasDeleted(command.topicId())) {
-            return draft.refused(TopicRules.unknownTopicId(command.topicId()));
+    Decision create(CreateTopic command) {
+        UUID topicId = ByteStrings.uuid(command.getTopicId());
+        if (draft.wasDeleted(topicId)) {
+            return draft.refused(TopicRules.unknownTopicId(topicId));
         }
-        if (draft.topic(command.topicId()).isPresent()) {
+        if (draft.topic(topicId).isPresent()) {
             return draft.done(); // A repetition of the same request, after its answer was lost.
         }
-        if (!PartitionId.toTopicId(command.topicId()).equals(command.topicId())) {
-            return draft.refused(Refusal.of(ErrorCode.INVALID_REQUEST, command.topicId() + " cannot be a topic's id"));
+        if (!PartitionId.toTopicId(topicId).equals(topicId)) {
+            return draft.refused(Refusal.of(ErrorCode.INVALID_REQUEST, topicId + " cannot be a topic's id"));
         }
-        Optional<Refusal> refusal = TopicRules.checkNewName(command.name(), draft.before())
-                .or(() -> checkNewPartitions(command.partitions(), command.replicationFactor(), command.assignments()))
-                .or(() -> TopicConfigs.check(command.configs(), command.replicationFactor()));
+        Optional<Refusal> refusal = TopicRules.checkNewName(command.getName(), draft.before())
+                .or(() -> checkNewPartitions(
+                        command.getPartitions(), command.getReplicationFactor(), nodeIds(command.getAssignmentsList())))
+                .or(() -> TopicConfigs.check(command.getConfigsMap(), command.getReplicationFactor()));
         if (refusal.isPresent()) {
             return draft.refused(refusal.get());
         }
         ReplicaPlacement placement = placement();
-        List<PartitionAssignment> placed =
-                placement.place(command.partitions(), command.replicationFactor(), command.assignments());
+        List<PartitionAssignment> placed = placement.place(
+                command.getPartitions(), command.getReplicationFactor(), nodeIds(command.getAssignmentsList()));
         Optional<Refusal> full = placement.refusal();
         if (full.isPresent()) {
             return draft.refused(full.get());
         }
         draft.create(new RegisteredTopic(
-                command.topicId(),
-                command.name(),
-                command.replicationFactor(),
+                topicId,
+                command.getName(),
+                command.getReplicationFactor(),
                 placed,
-                new TreeMap<>(command.configs()),
-                command.createdAtMs()));
+                new TreeMap<>(command.getConfigsMap()),
+                command.getCreatedAtMs()));
         return draft.done();
     }
 
-    Decision alter(MetadataCommand.AlterTopic command) {
-        RegisteredTopic topic = draft.topic(command.topicId()).orElse(null);
+    Decision alter(AlterTopic command) {
+        UUID topicId = ByteStrings.uuid(command.getTopicId());
+        RegisteredTopic topic = draft.topic(topicId).orElse(null);
         if (topic == null) {
-            return draft.refused(TopicRules.unknownTopicId(command.topicId()));
+            return draft.refused(TopicRules.unknownTopicId(topicId));
         }
-        SortedMap<String, String> configs = new TreeMap<>(topic.configs());
-        configs.putAll(command.setConfigs());
-        configs.keySet().removeAll(command.unsetConfigs());
-        int partitions = command.partitions() == 0 ? topic.partitions().size() : command.partitions();
+        var configs = new TreeMap<>(topic.configs());
+        configs.putAll(command.getSetConfigsMap());
+        command.getUnsetConfigsList().forEach(configs::remove);
+        int partitions = command.getPartitions() == 0 ? topic.partitions().size() : command.getPartitions();
         Optional<Refusal> refusal = checkUnset(command)
                 .or(() -> TopicConfigs.check(configs, topic.replicationFactor()))
                 .or(() -> checkMorePartitions(topic, partitions, command));
@@ -71,7 +78,9 @@ final class TopicDecisions {
         }
         ReplicaPlacement placement = placement();
         List<PartitionAssignment> added = placement.place(
-                partitions - topic.partitions().size(), topic.replicationFactor(), command.assignments());
+                partitions - topic.partitions().size(),
+                topic.replicationFactor(),
+                nodeIds(command.getAssignmentsList()));
         Optional<Refusal> full = added.isEmpty() ? Optional.empty() : placement.refusal();
         if (full.isPresent()) {
             return draft.refused(full.get());
@@ -85,13 +94,13 @@ final class TopicDecisions {
         return draft.done();
     }
 
-    Decision delete(MetadataCommand.DeleteTopic command) {
-        if (draft.wasDeleted(command.topicId())) {
+    Decision delete(UUID topicId) {
+        if (draft.wasDeleted(topicId)) {
             return draft.done();
         }
-        RegisteredTopic topic = draft.topic(command.topicId()).orElse(null);
+        RegisteredTopic topic = draft.topic(topicId).orElse(null);
         if (topic == null) {
-            return draft.refused(TopicRules.unknownTopicId(command.topicId()));
+            return draft.refused(TopicRules.unknownTopicId(topicId));
         }
         draft.delete(topic);
         // Reassignments that waited for those of this topic can start.
@@ -107,15 +116,14 @@ final class TopicDecisions {
                 .or(() -> TopicRules.checkReplicationFactor(replicationFactor, nodes.size()));
     }
 
-    private static Optional<Refusal> checkUnset(MetadataCommand.AlterTopic command) {
-        return command.unsetConfigs().stream()
+    private static Optional<Refusal> checkUnset(AlterTopic command) {
+        return command.getUnsetConfigsList().stream()
                 .sorted()
                 .flatMap(key -> TopicConfigs.checkKey(key).stream())
                 .findFirst();
     }
 
-    private Optional<Refusal> checkMorePartitions(
-            RegisteredTopic topic, int partitions, MetadataCommand.AlterTopic command) {
+    private Optional<Refusal> checkMorePartitions(RegisteredTopic topic, int partitions, AlterTopic command) {
         int now = topic.partitions().size();
         if (partitions < now) {
             return Optional.of(new Refusal(
@@ -123,7 +131,7 @@ final class TopicDecisions {
                     "topic \"" + topic.name() + "\" has " + now + " partitions; it cannot have fewer, " + partitions,
                     "create another topic and copy the records"));
         }
-        if (partitions > now && !command.acceptKeyOrderBreak()) {
+        if (partitions > now && !command.getAcceptKeyOrderBreak()) {
             return Optional.of(new Refusal(
                     ErrorCode.KEY_ORDER_WOULD_BREAK,
                     "with " + partitions + " partitions instead of " + now + " most keys of \"" + topic.name()
@@ -134,7 +142,12 @@ final class TopicDecisions {
         }
         return partitions == now
                 ? Optional.empty()
-                : checkNewPartitions(partitions - now, topic.replicationFactor(), command.assignments());
+                : checkNewPartitions(
+                        partitions - now, topic.replicationFactor(), nodeIds(command.getAssignmentsList()));
+    }
+
+    private static List<List<Integer>> nodeIds(List<AssignedNodes> assignments) {
+        return assignments.stream().map(AssignedNodes::getNodeIdsList).toList();
     }
 
     private ReplicaPlacement placement() {

@@ -1,5 +1,6 @@
 package io.raftlog.metadata;
 
+import io.raftlog.metadata.v1.ChangeTransactions;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -21,14 +22,14 @@ final class TransactionSenders {
     }
 
     /** Whether the command is later than all before from this sender. It is remembered. */
-    boolean isNew(MetadataCommand.ChangeTransactions command) {
-        long before = last.getOrDefault(command.sender(), 0L);
-        last.remove(command.sender());
-        last.put(command.sender(), Math.max(before, command.number()));
+    boolean isNew(ChangeTransactions command) {
+        long before = last.getOrDefault(command.getSender(), 0L);
+        last.remove(command.getSender());
+        last.put(command.getSender(), Math.max(before, command.getNumber()));
         if (last.size() > MOST_REMEMBERED) {
             last.remove(last.keySet().iterator().next());
         }
-        return command.number() > before;
+        return command.getNumber() > before;
     }
 
     /** In an order that has to be kept. */

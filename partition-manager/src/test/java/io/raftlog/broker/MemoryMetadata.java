@@ -1,13 +1,17 @@
 package io.raftlog.broker;
 
-import io.raftlog.metadata.MetadataCommand;
+import io.raftlog.format.Format;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataReply;
 import io.raftlog.metadata.MetadataState;
+import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
@@ -17,34 +21,39 @@ public final class MemoryMetadata {
 
     public MemoryMetadata(int nodes) {
         for (int nodeId = 1; nodeId <= nodes; nodeId++) {
-            apply(new MetadataCommand.RegisterNode(
-                    nodeId,
-                    new UUID(0, nodeId),
-                    new NodeAddress("127.0.0.1", 9400 + nodeId),
-                    new NodeAddress("127.0.0.1", 9500 + nodeId)));
+            apply(Commands.registerNode(
+                    new RegisteredNode(
+                            nodeId,
+                            new UUID(0, nodeId),
+                            new NodeAddress("127.0.0.1", 9400 + nodeId),
+                            new NodeAddress("127.0.0.1", 9500 + nodeId),
+                            0,
+                            ""),
+                    Format.NEWEST_LEVEL));
         }
     }
 
     public RegisteredTopic create(String name, int partitions, int replicationFactor) {
-        apply(new MetadataCommand.CreateTopic(
+        apply(Commands.createTopic(
                 PartitionId.toTopicId(UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8))),
                 name,
                 partitions,
                 replicationFactor,
                 Map.of(),
-                0));
+                0,
+                List.of()));
         return image().topic(name).orElseThrow();
     }
 
     public void delete(String name) {
-        apply(new MetadataCommand.DeleteTopic(image().topic(name).orElseThrow().id()));
+        apply(Commands.deleteTopic(image().topic(name).orElseThrow().id()));
     }
 
     public MetadataImage image() {
         return state.image();
     }
 
-    public void apply(MetadataCommand command) {
+    public void apply(Command command) {
         if (state.apply(command) instanceof MetadataReply.Refused refused) {
             throw new AssertionError(refused);
         }

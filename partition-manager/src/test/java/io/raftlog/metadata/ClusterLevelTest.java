@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.format.Format;
-import io.raftlog.metadata.MetadataCommand.RaiseLevel;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.protocol.ErrorCode;
 import java.util.List;
@@ -17,34 +16,32 @@ class ClusterLevelTest {
     @Test
     void theLevelRisesOnlyIfEveryNodeCanDoIt() {
         assertThat(metadata.state.image().level()).isEqualTo(1);
-        assertThat(metadata.apply(new RaiseLevel(2, Set.of(1, 3))))
+        assertThat(metadata.apply(Commands.raiseLevel(2, Set.of(1, 3))))
                 .isInstanceOfSatisfying(
                         MetadataReply.Refused.class,
                         refused -> assertThat(refused.refusal().message()).contains("nodes [2]"));
         assertThat(metadata.state.image().level()).isEqualTo(1);
 
-        metadata.accept(new RaiseLevel(2, Set.of(1, 2, 3)));
+        metadata.accept(Commands.raiseLevel(2, Set.of(1, 2, 3)));
 
         assertThat(metadata.state.image().level()).isEqualTo(2);
-        metadata.acceptWithoutEffect(new RaiseLevel(2, Set.of()));
+        metadata.acceptWithoutEffect(Commands.raiseLevel(2, Set.of()));
     }
 
     @Test
     void aNodeThatCannotDoTheLevelIsNotRegistered() {
-        metadata.accept(new RaiseLevel(2, Set.of(1, 2, 3)));
-        MetadataCommand.RegisterNode node = MetadataFixture.registration(2, 9402);
+        metadata.accept(Commands.raiseLevel(2, Set.of(1, 2, 3)));
+        Command.Builder old = MetadataFixture.registration(2, 9402).toBuilder();
+        old.getRegisterNodeBuilder().setNewestLevel(1);
 
-        var old = new MetadataCommand.RegisterNode(
-                2, node.directoryId(), node.clientAddress(), node.raftAddress(), 0, "", 0);
-
-        assertThat(metadata.refuse(old).code()).isEqualTo(ErrorCode.VERSION_TOO_OLD);
+        assertThat(metadata.refuse(old.build()).code()).isEqualTo(ErrorCode.VERSION_TOO_OLD);
     }
 
     @Test
     void aClusterWithoutNodesBeginsWithAnyLevel() {
-        var beginning = new RaiseLevel(3, Set.of());
+        var beginning = Commands.raiseLevel(3, Set.of());
 
-        assertThat(beginning.firstLevel()).isEqualTo(1);
+        assertThat(Commands.minLevel(beginning)).isEqualTo(1);
         assertThat(metadata.refuse(beginning).code()).isEqualTo(ErrorCode.LEVEL_TOO_LOW);
 
         MetadataFixture founded = new MetadataFixture();
@@ -54,26 +51,26 @@ class ClusterLevelTest {
 
     @Test
     void aCommandIsWrittenInTheOldestFormatThatHasRoomForIt() throws Exception {
-        var barrier = new MetadataCommand.Barrier();
+        var barrier = Commands.barrier();
 
         assertThat(formatOf(barrier, 1)).isEqualTo(2);
         assertThat(formatOf(barrier, Format.NEWEST_LEVEL)).isEqualTo(2);
         // The next version may change anything.
         int next = Format.NEWEST_LEVEL + 1;
         assertThat(formatOf(barrier, next)).isEqualTo(Format.METADATA_COMMAND.at(next));
-        assertThat(formatOf(new MetadataCommand.ChangeTransactions(1, 1, 0, List.of()), 2))
+        assertThat(formatOf(Commands.changeTransactions(1, 1, 0, List.of()), 2))
                 .isEqualTo(Format.METADATA_COMMAND.at(2))
                 .isGreaterThan(Format.METADATA_COMMAND.at(1));
     }
 
-    private static int formatOf(MetadataCommand command, int clusterLevel) throws Exception {
+    private static int formatOf(Command command, int clusterLevel) throws Exception {
         return Command.parseFrom(MetadataCodec.encodeCommand(command, clusterLevel))
                 .getFormat();
     }
 
     @Test
     void aCommandOfAHigherLevelIsNotWrittenBeforeTheLevelIsRaised() {
-        var third = new RaiseLevel(3, Set.of(1, 2, 3));
+        var third = Commands.raiseLevel(3, Set.of(1, 2, 3));
 
         assertThatThrownBy(() -> MetadataCodec.encodeCommand(third, 1))
                 .isInstanceOf(IllegalArgumentException.class)

@@ -2,6 +2,8 @@ package io.raftlog.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.metadata.v1.Move;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import java.util.ArrayList;
@@ -50,13 +52,13 @@ class ClusterMembershipProperties {
             switch (random.nextInt(12)) {
                 case 0 -> create();
                 case 1 -> metadata.apply(MetadataFixture.registration(nodeId, 9400 + nodeId));
-                case 2 -> metadata.apply(new MembershipCommand.DrainNode(nodeId));
-                case 3 -> metadata.apply(new MembershipCommand.UndrainNode(nodeId));
-                case 4 -> metadata.apply(new MembershipCommand.RemoveNode(nodeId, random.nextBoolean()));
-                case 5 -> partition().ifPresent(id -> metadata.apply(new MembershipCommand.CancelMove(id)));
-                case 6 -> partition().ifPresent(id -> metadata.apply(new MembershipCommand.RebuildReplica(id, nodeId)));
+                case 2 -> metadata.apply(Commands.drainNode(nodeId));
+                case 3 -> metadata.apply(Commands.undrainNode(nodeId));
+                case 4 -> metadata.apply(Commands.removeNode(nodeId, random.nextBoolean()));
+                case 5 -> partition().ifPresent(id -> metadata.apply(Commands.cancelMove(id)));
+                case 6 -> partition().ifPresent(id -> metadata.apply(Commands.rebuildReplica(id, nodeId)));
                 case 7 -> partition().ifPresent(id -> metadata.apply(move(id)));
-                case 8 -> metadata.apply(new MembershipCommand.MoveReplicas(evenOut()));
+                case 8 -> metadata.apply(Commands.moveReplicas(evenOut()));
                 case 9 -> deleteSomething();
                 default -> advance();
             }
@@ -65,7 +67,7 @@ class ClusterMembershipProperties {
         private void deleteSomething() {
             if (random.nextInt(4) == 0 && image().topics().size() > 1) {
                 UUID id = image().topics().values().iterator().next().id();
-                metadata.accept(new MetadataCommand.DeleteTopic(id));
+                metadata.accept(Commands.deleteTopic(id));
             }
         }
 
@@ -80,12 +82,11 @@ class ClusterMembershipProperties {
             return held.keySet();
         }
 
-        MembershipCommand move(PartitionId id) {
+        Command move(PartitionId id) {
             List<Integer> target = new ArrayList<>(image().nodes().keySet());
             Collections.shuffle(target, random);
             int size = draft().replicas().getOrDefault(id, List.of()).size();
-            return new MembershipCommand.MoveReplicas(List.of(
-                    new MembershipCommand.Move(id, target.subList(0, Math.min(size, target.size())))));
+            return Commands.moveReplicas(List.of(Commands.move(id, target.subList(0, Math.min(size, target.size())))));
         }
 
         /** Reports one of the steps that are due, or repeats an earlier report. */
@@ -94,7 +95,7 @@ class ClusterMembershipProperties {
                     new ArrayList<>(image().membership().reassignments().values());
             if (!underWay.isEmpty()) {
                 Reassignment step = underWay.get(random.nextInt(underWay.size()));
-                metadata.accept(new MembershipCommand.StepDone(step));
+                metadata.accept(Commands.stepDone(step));
             }
         }
 
@@ -102,14 +103,11 @@ class ClusterMembershipProperties {
         void finish() {
             for (int i = 0; !image().membership().reassignments().isEmpty(); i++) {
                 assertThat(i).as("steps to the end of %s", image().membership()).isLessThan(10_000);
-                image().membership()
-                        .reassignments()
-                        .values()
-                        .forEach(step -> metadata.accept(new MembershipCommand.StepDone(step)));
+                image().membership().reassignments().values().forEach(step -> metadata.accept(Commands.stepDone(step)));
             }
         }
 
-        List<MembershipCommand.Move> evenOut() {
+        List<Move> evenOut() {
             return MetadataState.movesToEvenOut(image());
         }
 
@@ -221,7 +219,7 @@ class ClusterMembershipProperties {
         }
         world.finish();
 
-        world.metadata.accept(new MembershipCommand.MoveReplicas(world.evenOut()));
+        world.metadata.accept(Commands.moveReplicas(world.evenOut()));
         world.finish();
 
         assertThat(world.evenOut()).isEmpty();
@@ -243,20 +241,20 @@ class ClusterMembershipProperties {
             world.step();
         }
         PartitionId partition = world.partition().orElseThrow();
-        MetadataCommand command = switch (kind) {
-            case 0 -> new MembershipCommand.DrainNode(2);
-            case 1 -> new MembershipCommand.UndrainNode(2);
-            case 2 -> new MembershipCommand.RemoveNode(3, true);
+        Command command = switch (kind) {
+            case 0 -> Commands.drainNode(2);
+            case 1 -> Commands.undrainNode(2);
+            case 2 -> Commands.removeNode(3, true);
             case 3 -> world.move(partition);
-            case 4 -> new MembershipCommand.CancelMove(partition);
-            default -> new MembershipCommand.RebuildReplica(partition, 1);
+            case 4 -> Commands.cancelMove(partition);
+            default -> Commands.rebuildReplica(partition, 1);
         };
 
         if (!MetadataFixture.isRefused(world.metadata.apply(command))) {
             MetadataImage first = world.image();
             MetadataReply again = world.metadata.apply(command);
             // If a cancelled move leaves a replica on a draining node, another move of it starts at once.
-            if (!(command instanceof MembershipCommand.CancelMove)) {
+            if (!command.getMembership().hasCancelMove()) {
                 assertThat(MetadataFixture.isRefused(again)).isFalse();
             }
             assertThat(world.image()).isSameAs(first);
@@ -270,22 +268,22 @@ class ClusterMembershipProperties {
             world.step();
         }
         PartitionId partition = world.partition().orElseThrow();
-        List<MembershipCommand> commands = new ArrayList<>(List.of(
+        List<Command> commands = new ArrayList<>(List.of(
                 world.move(partition),
-                new MembershipCommand.CancelMove(partition),
-                new MembershipCommand.RebuildReplica(partition, 3),
-                new MembershipCommand.ReplicaDeleted(partition, 2),
-                new MembershipCommand.DrainNode(1),
-                new MembershipCommand.UndrainNode(2),
-                new MembershipCommand.RemoveNode(3, true),
-                new MembershipCommand.ReplicasBegun(2, List.of(partition)),
-                new MembershipCommand.ReplaceMetadataReplica(3, new UUID(7, 3)),
-                new MembershipCommand.MetadataReplicaRemoved(4)));
+                Commands.cancelMove(partition),
+                Commands.rebuildReplica(partition, 3),
+                Commands.replicaDeleted(partition, 2),
+                Commands.drainNode(1),
+                Commands.undrainNode(2),
+                Commands.removeNode(3, true),
+                Commands.replicasBegun(2, List.of(partition)),
+                Commands.replaceMetadataReplica(3, new UUID(7, 3)),
+                Commands.metadataReplicaRemoved(4)));
         world.image().membership().reassignments().values().stream()
-                .map(MembershipCommand.StepDone::new)
+                .map(Commands::stepDone)
                 .forEach(commands::add);
 
-        for (MembershipCommand command : commands) {
+        for (Command command : commands) {
             assertThat(MetadataCodec.decodeCommand(MetadataCodec.encodeCommand(command, 1)))
                     .isEqualTo(command);
         }
@@ -298,27 +296,26 @@ class ClusterMembershipProperties {
             world.step();
         }
         int nodeId = world.image().nodes().firstKey();
-        MetadataCommand.RegisterNode old = MetadataFixture.registration(nodeId, 9400 + nodeId);
-        MetadataCommand.RegisterNode wiped =
-                new MetadataCommand.RegisterNode(nodeId, new UUID(9, 9), old.clientAddress(), old.raftAddress());
+        UUID newDirectory = new UUID(9, 9);
+        Command wiped = MetadataFixture.registration(nodeId, newDirectory, 9400 + nodeId, 9500 + nodeId);
 
         Optional<Set<PartitionId>> lost = Optional.empty();
         for (int i = 0; i < 1_000 && !isDone(world.metadata.accept(wiped)); i++) {
             if (lost.isEmpty()
-                    && world.image().node(nodeId).orElseThrow().directoryId().equals(wiped.directoryId())) {
+                    && world.image().node(nodeId).orElseThrow().directoryId().equals(newDirectory)) {
                 lost = Optional.of(world.heldBy(nodeId));
             }
-            world.metadata.accept(new MembershipCommand.MetadataReplicaRemoved(nodeId));
+            world.metadata.accept(Commands.metadataReplicaRemoved(nodeId));
             world.image().membership().reassignments().values().stream()
                     .filter(step -> step.phase() != Reassignment.Phase.WIPING || step.incoming() != nodeId)
-                    .forEach(step -> world.metadata.accept(new MembershipCommand.StepDone(step)));
+                    .forEach(step -> world.metadata.accept(Commands.stepDone(step)));
         }
 
         assertThat(world.image().node(nodeId))
                 .as("after %s", world.image())
                 .get()
                 .extracting(RegisteredNode::directoryId)
-                .isEqualTo(new UUID(9, 9));
+                .isEqualTo(newDirectory);
         Set<PartitionId> awaited = world.heldBy(nodeId);
         awaited.retainAll(lost.orElseThrow());
         assertThat(awaited)

@@ -19,10 +19,10 @@ class ClusterMembershipTest {
                 .filter(nodeId -> !held.contains(nodeId))
                 .toList();
         List<Integer> target = List.of(others.get(0), others.get(1), held.get(2));
-        metadata.accept(new MembershipCommand.MoveReplicas(List.of(new MembershipCommand.Move(partition, target))));
+        metadata.accept(Commands.moveReplicas(List.of(Commands.move(partition, target))));
 
-        metadata.accept(new MembershipCommand.RemoveNode(others.get(1), true));
-        metadata.accept(new MembershipCommand.StepDone(underWay(partition)));
+        metadata.accept(Commands.removeNode(others.get(1), true));
+        metadata.accept(Commands.stepDone(underWay(partition)));
 
         assertThat(metadata.state.image().nodes()).doesNotContainKey(others.get(1));
         assertThat(replicas(partition)).containsExactly(others.get(0), held.get(1), held.get(2));
@@ -34,16 +34,15 @@ class ClusterMembershipTest {
         metadata.nodes(3);
         PartitionId partition = partition();
         int drained = replicas(partition).get(1);
-        metadata.accept(new MembershipCommand.RebuildReplica(
-                partition, replicas(partition).get(0)));
-        metadata.accept(new MembershipCommand.DrainNode(drained));
+        metadata.accept(Commands.rebuildReplica(partition, replicas(partition).get(0)));
+        metadata.accept(Commands.drainNode(drained));
         while (!metadata.state.image().membership().reassignments().isEmpty()) {
-            metadata.accept(new MembershipCommand.StepDone(underWay(partition)));
+            metadata.accept(Commands.stepDone(underWay(partition)));
         }
         assertThat(replicas(partition)).contains(drained);
 
         metadata.accept(MetadataFixture.registration(4, 9404));
-        metadata.accept(new MembershipCommand.StepDone(underWay(partition)));
+        metadata.accept(Commands.stepDone(underWay(partition)));
 
         assertThat(replicas(partition)).doesNotContain(drained).contains(4);
     }
@@ -54,13 +53,13 @@ class ClusterMembershipTest {
         PartitionId partition = partition();
         List<Integer> held = replicas(partition);
         int incoming = 10 - held.stream().mapToInt(Integer::intValue).sum();
-        metadata.accept(new MembershipCommand.MoveReplicas(
-                List.of(new MembershipCommand.Move(partition, List.of(incoming, held.get(1), held.get(2))))));
+        metadata.accept(
+                Commands.moveReplicas(List.of(Commands.move(partition, List.of(incoming, held.get(1), held.get(2))))));
 
-        metadata.accept(new MembershipCommand.RebuildReplica(partition, incoming));
+        metadata.accept(Commands.rebuildReplica(partition, incoming));
         assertThat(underWay(partition).phase()).isEqualTo(Reassignment.Phase.REVERTING);
 
-        metadata.acceptWithoutEffect(new MembershipCommand.RebuildReplica(partition, incoming));
+        metadata.acceptWithoutEffect(Commands.rebuildReplica(partition, incoming));
     }
 
     private PartitionId partition() {

@@ -3,7 +3,7 @@ package io.raftlog.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.metadata.transaction.Transaction;
-import io.raftlog.metadata.transaction.TransactionCommand;
+import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.metadata.v1.ChangeMembership;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
@@ -34,14 +34,14 @@ class GoldenMetadataTest {
     private static final NodeAddress CLIENTS = new NodeAddress("n4.example.org", 9401);
     private static final NodeAddress NODES = new NodeAddress("n4.example.org", 9501);
 
-    private static final Map<String, MetadataCommand> COMMANDS = commands();
+    private static final Map<String, Command> COMMANDS = commands();
 
     private record Golden(int level, String name, ByteBuffer bytes) {}
 
     @Test
     void everyCommandIsReadAndWrittenAsAtItsLevel() throws Exception {
         for (Golden golden : golden()) {
-            MetadataCommand command = COMMANDS.get(golden.name());
+            Command command = COMMANDS.get(golden.name());
             if (command != null) {
                 assertThat(MetadataCodec.decodeCommand(golden.bytes()))
                         .as(golden.name())
@@ -49,7 +49,7 @@ class GoldenMetadataTest {
                 assertThat(hex(MetadataCodec.encodeCommand(command, golden.level())))
                         .as(golden.name())
                         .isEqualTo(hex(golden.bytes()));
-                assertThat(command.firstLevel()).as(golden.name()).isLessThanOrEqualTo(golden.level());
+                assertThat(Commands.minLevel(command)).as(golden.name()).isLessThanOrEqualTo(golden.level());
             }
         }
     }
@@ -106,62 +106,67 @@ class GoldenMetadataTest {
         return HexFormat.of().formatHex(array);
     }
 
-    private static Map<String, MetadataCommand> commands() {
-        var commands = new LinkedHashMap<String, MetadataCommand>();
-        commands.put("register-node", new MetadataCommand.RegisterNode(4, new UUID(9, 4), CLIENTS, NODES, 300, "", 1));
+    private static Map<String, Command> commands() {
+        var commands = new LinkedHashMap<String, Command>();
+        commands.put(
+                "register-node",
+                Commands.registerNode(new RegisteredNode(4, new UUID(9, 4), CLIENTS, NODES, 300, ""), 1));
         commands.put(
                 "register-node-with-limit",
-                new MetadataCommand.RegisterNode(4, new UUID(9, 4), CLIENTS, NODES, 300, "1960 open files", 2));
+                Commands.registerNode(
+                        new RegisteredNode(4, new UUID(9, 4), CLIENTS, NODES, 300, "1960 open files"), 2));
         commands.put(
                 "create-topic",
-                new MetadataCommand.CreateTopic(
-                        PARTITION.topicId(), "orders", 6, 3, Map.of("retention.ms", "-1"), 1_700_000_000_000L));
+                Commands.createTopic(
+                        PARTITION.topicId(),
+                        "orders",
+                        6,
+                        3,
+                        Map.of("retention.ms", "-1"),
+                        1_700_000_000_000L,
+                        List.of()));
         commands.put(
                 "alter-topic",
-                new MetadataCommand.AlterTopic(
-                        PARTITION.topicId(), Map.of("segment.ms", "1000"), Set.of("retention.ms"), 9, true));
-        commands.put("delete-topic", new MetadataCommand.DeleteTopic(PARTITION.topicId()));
-        commands.put(
-                "alter-group-configs", new MetadataCommand.AlterGroupConfigs("g", Map.of("a", "1"), Set.of("b"), 9));
-        commands.put("allocate-producer-ids", new MetadataCommand.AllocateProducerIds(2, 1_000));
-        commands.put("barrier", new MetadataCommand.Barrier());
-        commands.put("raise-level", new MetadataCommand.RaiseLevel(1, Set.of(1, 2, 4)));
-        commands.put("open-group-log", new MetadataCommand.OpenGroupLog(3));
+                Commands.alterTopic(
+                        PARTITION.topicId(), Map.of("segment.ms", "1000"), Set.of("retention.ms"), 9, true, List.of()));
+        commands.put("delete-topic", Commands.deleteTopic(PARTITION.topicId()));
+        commands.put("alter-group-configs", Commands.alterGroupConfigs("g", Map.of("a", "1"), Set.of("b"), 9));
+        commands.put("allocate-producer-ids", Commands.allocateProducerIds(2, 1_000));
+        commands.put("barrier", Commands.barrier());
+        commands.put("raise-level", Commands.raiseLevel(1, Set.of(1, 2, 4)));
+        commands.put("open-group-log", Commands.openGroupLog(3));
         commands.put(
                 "append-group-records",
-                new MetadataCommand.AppendGroupRecords(
-                        3, 5, List.of(record("a", "1"), new GroupRecord(bytes("b"), null))));
+                Commands.appendGroupRecords(3, 5, List.of(record("a", "1"), new GroupRecord(bytes("b"), null))));
         commands.put(
                 "change-transactions",
-                new MetadataCommand.ChangeTransactions(
+                Commands.changeTransactions(
                         7,
                         9,
                         3,
                         List.of(
-                                new TransactionCommand.Begin("tx", 60_000, 17, -1, (short) -1, 1_000),
-                                new TransactionCommand.Enlist("tx", 17, (short) 0, Set.of(PARTITION), true, 1_001),
-                                new TransactionCommand.Decide("tx", 17, (short) 0, true, 1_002),
-                                new TransactionCommand.Finished("tx", 1, Set.of(PARTITION), true),
-                                new TransactionCommand.TimeOut("tx", 1, 1_003),
-                                new TransactionCommand.Forget(List.of(16L), 1_003),
-                                new TransactionCommand.End("tx", 17, (short) 32_766, false, 18, 1_004))));
-        commands.put(
-                "move-replicas",
-                new MembershipCommand.MoveReplicas(List.of(new MembershipCommand.Move(PARTITION, List.of(1, 2, 4)))));
-        commands.put("cancel-move", new MembershipCommand.CancelMove(PARTITION));
-        commands.put("rebuild-replica", new MembershipCommand.RebuildReplica(PARTITION, 2));
+                                TransactionChanges.begin("tx", 60_000, 17, -1, (short) -1, 1_000),
+                                TransactionChanges.enlist("tx", 17, (short) 0, Set.of(PARTITION), true, 1_001),
+                                TransactionChanges.decide("tx", 17, (short) 0, true, 1_002),
+                                TransactionChanges.finished("tx", 1, Set.of(PARTITION), true),
+                                TransactionChanges.timeOut("tx", 1, 1_003),
+                                TransactionChanges.forget(List.of(16L), 1_003),
+                                TransactionChanges.end("tx", 17, (short) 32_766, false, 18, 1_004))));
+        commands.put("move-replicas", Commands.moveReplicas(List.of(Commands.move(PARTITION, List.of(1, 2, 4)))));
+        commands.put("cancel-move", Commands.cancelMove(PARTITION));
+        commands.put("rebuild-replica", Commands.rebuildReplica(PARTITION, 2));
         for (Reassignment.Phase phase : Reassignment.Phase.values()) {
             commands.put(
                     "step-done-" + phase,
-                    new MembershipCommand.StepDone(new Reassignment(PARTITION, List.of(1, 2, 4), 4, 3, phase)));
+                    Commands.stepDone(new Reassignment(PARTITION, List.of(1, 2, 4), 4, 3, phase)));
         }
-        commands.put("replica-deleted", new MembershipCommand.ReplicaDeleted(PARTITION, 2));
-        commands.put("drain-node", new MembershipCommand.DrainNode(2));
-        commands.put("undrain-node", new MembershipCommand.UndrainNode(2));
-        commands.put("remove-node", new MembershipCommand.RemoveNode(2, true));
-        commands.put("metadata-replica-removed", new MembershipCommand.MetadataReplicaRemoved(2));
-        commands.put("replicas-begun", new MembershipCommand.ReplicasBegun(2, List.of(PARTITION)));
-        commands.put("replace-metadata-replica", new MembershipCommand.ReplaceMetadataReplica(2, new UUID(9, 2)));
+        commands.put("replica-deleted", Commands.replicaDeleted(PARTITION, 2));
+        commands.put("drain-node", Commands.drainNode(2));
+        commands.put("undrain-node", Commands.undrainNode(2));
+        commands.put("remove-node", Commands.removeNode(2, true));
+        commands.put("metadata-replica-removed", Commands.metadataReplicaRemoved(2));
+        commands.put("replicas-begun", Commands.replicasBegun(2, List.of(PARTITION)));
+        commands.put("replace-metadata-replica", Commands.replaceMetadataReplica(2, new UUID(9, 2)));
         return commands;
     }
 
@@ -170,13 +175,12 @@ class GoldenMetadataTest {
         MetadataFixture metadata = new MetadataFixture().nodes(4);
         metadata.create("orders", 1, 3);
         metadata.create("old", 1, 1);
-        metadata.accept(new MetadataCommand.DeleteTopic(metadata.topic("old").id()));
-        metadata.accept(new MetadataCommand.AllocateProducerIds(1, 1_000));
+        metadata.accept(Commands.deleteTopic(metadata.topic("old").id()));
+        metadata.accept(Commands.allocateProducerIds(1, 1_000));
         PartitionId partition = metadata.topic("orders").partitionId(0);
-        metadata.accept(
-                new MembershipCommand.MoveReplicas(List.of(new MembershipCommand.Move(partition, List.of(1, 2, 4)))));
-        metadata.accept(new MembershipCommand.ReplicasBegun(1, List.of(partition)));
-        metadata.accept(new MembershipCommand.ReplaceMetadataReplica(3, new UUID(0, 3)));
+        metadata.accept(Commands.moveReplicas(List.of(Commands.move(partition, List.of(1, 2, 4)))));
+        metadata.accept(Commands.replicasBegun(1, List.of(partition)));
+        metadata.accept(Commands.replaceMetadataReplica(3, new UUID(0, 3)));
         return new MetadataSnapshot(
                 new EntryPosition(3, 70),
                 metadata.state.image(),

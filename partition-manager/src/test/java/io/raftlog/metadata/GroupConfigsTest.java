@@ -2,7 +2,6 @@ package io.raftlog.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.metadata.MetadataCommand.AlterGroupConfigs;
 import io.raftlog.raft.EntryPosition;
 import java.util.List;
 import java.util.Map;
@@ -14,8 +13,8 @@ class GroupConfigsTest {
 
     @Test
     void aSnapshotHasTheSettingsOfGroups() {
-        state.apply(new AlterGroupConfigs("shop:orders", Map.of("a", "1", "b", "2"), Set.of(), 1));
-        state.apply(new AlterGroupConfigs("shop:orders", Map.of("c", "3"), Set.of("a"), 1));
+        state.apply(Commands.alterGroupConfigs("shop:orders", Map.of("a", "1", "b", "2"), Set.of(), 1));
+        state.apply(Commands.alterGroupConfigs("shop:orders", Map.of("c", "3"), Set.of("a"), 1));
         var snapshot =
                 new MetadataSnapshot(new EntryPosition(1, 2), state.image(), GroupLogImage.EMPTY, List.of(), Map.of());
 
@@ -27,11 +26,11 @@ class GroupConfigsTest {
 
     @Test
     void aGroupThatLosesItsLastSettingMakesRoomForAnother() {
-        var second = new AlterGroupConfigs("second", Map.of("a", "1"), Set.of(), 1);
-        state.apply(new AlterGroupConfigs("first", Map.of("a", "1"), Set.of(), 1));
+        var second = Commands.alterGroupConfigs("second", Map.of("a", "1"), Set.of(), 1);
+        state.apply(Commands.alterGroupConfigs("first", Map.of("a", "1"), Set.of(), 1));
         assertThat(state.apply(second)).isInstanceOf(MetadataReply.Refused.class);
 
-        state.apply(new AlterGroupConfigs("first", Map.of(), Set.of("a"), 1));
+        state.apply(Commands.alterGroupConfigs("first", Map.of(), Set.of("a"), 1));
         state.apply(second);
 
         assertThat(state.image().groupConfigs().byGroup()).containsOnlyKeys("second");

@@ -3,6 +3,7 @@ package io.raftlog.metadata;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.raft.EntryPosition;
 import java.nio.ByteBuffer;
@@ -38,8 +39,8 @@ class GroupLogStateTest {
     void anEpochBeginsOnce() {
         open(2);
 
-        assertThat(apply(new MetadataCommand.OpenGroupLog(2))).isEqualTo(ErrorCode.NOT_COORDINATOR);
-        assertThat(apply(new MetadataCommand.OpenGroupLog(1))).isEqualTo(ErrorCode.NOT_COORDINATOR);
+        assertThat(apply(Commands.openGroupLog(2))).isEqualTo(ErrorCode.NOT_COORDINATOR);
+        assertThat(apply(Commands.openGroupLog(1))).isEqualTo(ErrorCode.NOT_COORDINATOR);
     }
 
     @Test
@@ -73,28 +74,28 @@ class GroupLogStateTest {
         assertThat(read.groups().epoch()).isEqualTo(3);
         assertThat(read.groups().endOffset()).isEqualTo(3);
         MetadataState resumed = new MetadataState(read.image(), read.groups());
-        assertThat(resumed.apply(new MetadataCommand.AppendGroupRecords(3, 3, List.of(record("c", "1")))))
+        assertThat(resumed.apply(Commands.appendGroupRecords(3, 3, List.of(record("c", "1")))))
                 .isEqualTo(new MetadataReply.GroupLogEnd(4));
     }
 
     @Test
     void commandsSurviveTheirBytes() {
-        var command = new MetadataCommand.AppendGroupRecords(7, 9, List.of(record("a", ""), record("b", null)));
+        var command = Commands.appendGroupRecords(7, 9, List.of(record("a", ""), record("b", null)));
 
         assertThat(MetadataCodec.decodeCommand(MetadataCodec.encodeCommand(command, 1)))
                 .isEqualTo(command);
     }
 
     private void open(long epoch) {
-        assertThat(apply(new MetadataCommand.OpenGroupLog(epoch))).isNull();
+        assertThat(apply(Commands.openGroupLog(epoch))).isNull();
     }
 
     private @Nullable ErrorCode append(long epoch, long base, GroupRecord... records) {
-        return apply(new MetadataCommand.AppendGroupRecords(epoch, base, List.of(records)));
+        return apply(Commands.appendGroupRecords(epoch, base, List.of(records)));
     }
 
     /** Null if it was accepted. */
-    private @Nullable ErrorCode apply(MetadataCommand command) {
+    private @Nullable ErrorCode apply(Command command) {
         return state.apply(command) instanceof MetadataReply.Refused refused
                 ? refused.refusal().code()
                 : null;

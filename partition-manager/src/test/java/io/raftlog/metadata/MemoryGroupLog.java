@@ -3,8 +3,9 @@ package io.raftlog.metadata;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.raftlog.format.Format;
-import io.raftlog.metadata.transaction.TransactionCommand;
 import io.raftlog.metadata.transaction.TransactionReply;
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import java.util.ArrayDeque;
@@ -20,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
  * change loses the proposals after a given point, and the replies to those before it.
  */
 public final class MemoryGroupLog {
-    private record Proposal(MetadataCommand command, CompletableFuture<MetadataReply> reply) {}
+    private record Proposal(Command command, CompletableFuture<MetadataReply> reply) {}
 
     public final LatestMetadata images = new LatestMetadata();
     private final MetadataState state = new MetadataState();
@@ -29,13 +30,15 @@ public final class MemoryGroupLog {
     private Leadership leadership = new Leadership();
 
     public MemoryGroupLog() {
-        apply(new MetadataCommand.RegisterNode(
-                1, new UUID(1, 1), new NodeAddress("127.0.0.1", 1), new NodeAddress("127.0.0.1", 2)));
+        apply(Commands.registerNode(
+                new RegisteredNode(
+                        1, new UUID(1, 1), new NodeAddress("127.0.0.1", 1), new NodeAddress("127.0.0.1", 2), 0, ""),
+                Format.NEWEST_LEVEL));
     }
 
     /** Carries out a command to the coordinator of transactions at once. */
-    public TransactionReply apply(TransactionCommand command) {
-        MetadataReply reply = apply(new MetadataCommand.ChangeTransactions(1, ++changes, 0, List.of(command)));
+    public TransactionReply apply(TransactionChange command) {
+        MetadataReply reply = apply(Commands.changeTransactions(1, ++changes, 0, List.of(command)));
         return ((MetadataReply.Transactions) reply).replies().get(0);
     }
 
@@ -43,13 +46,12 @@ public final class MemoryGroupLog {
     public PartitionId createTopic(String name, int partitions) {
         int before = images.latest().deletedTopics().size();
         UUID id = PartitionId.toTopicId(UUID.nameUUIDFromBytes((name + "/" + before).getBytes(UTF_8)));
-        apply(new MetadataCommand.CreateTopic(id, name, partitions, 1, Map.of(), 0));
+        apply(Commands.createTopic(id, name, partitions, 1, Map.of(), 0, List.of()));
         return new PartitionId(id, 0);
     }
 
     public void deleteTopic(String name) {
-        apply(new MetadataCommand.DeleteTopic(
-                images.latest().topic(name).orElseThrow().id()));
+        apply(Commands.deleteTopic(images.latest().topic(name).orElseThrow().id()));
     }
 
     public GroupLogImage image() {
@@ -95,10 +97,10 @@ public final class MemoryGroupLog {
     }
 
     /** Carries out a command at once. */
-    public MetadataReply apply(MetadataCommand command) {
+    public MetadataReply apply(Command command) {
         long before = state.image().version();
         MetadataReply reply = state.apply(command);
-        if (command instanceof MetadataCommand.ChangeTransactions) {
+        if (command.hasChangeTransactions()) {
             images.publish(state.transactions());
         }
         if (state.image().version() != before) {
@@ -113,13 +115,12 @@ public final class MemoryGroupLog {
 
         @Override
         public CompletableFuture<GroupLogImage> open() {
-            return propose(new MetadataCommand.OpenGroupLog(image().epoch() + 1))
-                    .thenApply(end -> image());
+            return propose(Commands.openGroupLog(image().epoch() + 1)).thenApply(end -> image());
         }
 
         @Override
         public CompletableFuture<Long> append(long epoch, long baseOffset, List<GroupRecord> records) {
-            return propose(new MetadataCommand.AppendGroupRecords(epoch, baseOffset, records));
+            return propose(Commands.appendGroupRecords(epoch, baseOffset, records));
         }
 
         @Override
@@ -129,7 +130,7 @@ public final class MemoryGroupLog {
                     : CompletableFuture.completedFuture(null);
         }
 
-        private CompletableFuture<Long> propose(MetadataCommand command) {
+        private CompletableFuture<Long> propose(Command command) {
             CompletableFuture<MetadataReply> reply = new CompletableFuture<>();
             if (deposed) {
                 unheard.add(reply);

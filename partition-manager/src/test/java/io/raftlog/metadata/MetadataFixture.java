@@ -2,10 +2,13 @@ package io.raftlog.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.format.Format;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -22,17 +25,24 @@ final class MetadataFixture {
         return this;
     }
 
-    static MetadataCommand.RegisterNode registration(int nodeId, int clientPort) {
-        return new MetadataCommand.RegisterNode(
-                nodeId,
-                new UUID(0, nodeId),
-                new NodeAddress("127.0.0.1", clientPort),
-                new NodeAddress("127.0.0.1", 9500 + nodeId));
+    static Command registration(int nodeId, int clientPort) {
+        return registration(nodeId, new UUID(0, nodeId), clientPort, 9500 + nodeId);
     }
 
-    MetadataCommand.CreateTopic creation(String name, int partitions, int replicationFactor) {
-        return new MetadataCommand.CreateTopic(
-                topicId(++lastTopic), name, partitions, replicationFactor, Map.of(), 1_700_000_000_000L);
+    static Command registration(int nodeId, UUID directoryId, int clientPort, int raftPort) {
+        var node = new RegisteredNode(
+                nodeId,
+                directoryId,
+                new NodeAddress("127.0.0.1", clientPort),
+                new NodeAddress("127.0.0.1", raftPort),
+                0,
+                "");
+        return Commands.registerNode(node, Format.NEWEST_LEVEL);
+    }
+
+    Command creation(String name, int partitions, int replicationFactor) {
+        return Commands.createTopic(
+                topicId(++lastTopic), name, partitions, replicationFactor, Map.of(), 1_700_000_000_000L, List.of());
     }
 
     static UUID topicId(long number) {
@@ -44,20 +54,20 @@ final class MetadataFixture {
         return topic(name);
     }
 
-    MetadataCommand.AlterTopic partitions(String name, int partitions, boolean acceptKeyOrderBreak) {
-        return new MetadataCommand.AlterTopic(topic(name).id(), Map.of(), Set.of(), partitions, acceptKeyOrderBreak);
+    Command partitions(String name, int partitions, boolean acceptKeyOrderBreak) {
+        return Commands.alterTopic(topic(name).id(), Map.of(), Set.of(), partitions, acceptKeyOrderBreak, List.of());
     }
 
     RegisteredTopic topic(String name) {
         return state.image().topic(name).orElseThrow();
     }
 
-    MetadataReply apply(MetadataCommand command) {
+    MetadataReply apply(Command command) {
         return state.apply(command);
     }
 
     /** Carries out a command that must not be refused. A node may be asked to register again. */
-    MetadataReply accept(MetadataCommand command) {
+    MetadataReply accept(Command command) {
         MetadataReply reply = apply(command);
         if (isRefused(reply)) {
             throw new AssertionError(reply);
@@ -66,13 +76,13 @@ final class MetadataFixture {
     }
 
     /** Carries out a command, which must be accepted and change nothing. */
-    void acceptWithoutEffect(MetadataCommand command) {
+    void acceptWithoutEffect(Command command) {
         MetadataImage before = state.image();
         accept(command);
         assertThat(state.image()).isSameAs(before);
     }
 
-    Refusal refuse(MetadataCommand command) {
+    Refusal refuse(Command command) {
         MetadataImage before = state.image();
         MetadataReply reply = apply(command);
         assertThat(isRefused(reply)).as("%s", reply).isTrue();

@@ -2,7 +2,7 @@ package io.raftlog.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.model.NodeAddress;
+import io.raftlog.metadata.v1.Command;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -18,11 +18,11 @@ import net.jqwik.api.Provide;
 
 class MetadataProperties {
     @Property
-    void replayingTheSameCommandsGivesEqualStatesAndReplies(@ForAll("commands") List<MetadataCommand> commands) {
+    void replayingTheSameCommandsGivesEqualStatesAndReplies(@ForAll("commands") List<Command> commands) {
         MetadataFixture one = new MetadataFixture();
         MetadataFixture other = new MetadataFixture();
 
-        for (MetadataCommand command : commands) {
+        for (Command command : commands) {
             assertThat(one.apply(command)).isEqualTo(other.apply(command));
         }
 
@@ -31,37 +31,37 @@ class MetadataProperties {
 
     @Property
     void aStateTakenFromAnImageGoesOnAsTheOneThatMadeIt(
-            @ForAll("commands") List<MetadataCommand> before, @ForAll("commands") List<MetadataCommand> after) {
+            @ForAll("commands") List<Command> before, @ForAll("commands") List<Command> after) {
         MetadataFixture whole = new MetadataFixture();
         before.forEach(whole::apply);
 
         MetadataState resumed = new MetadataState(whole.state.image());
 
-        for (MetadataCommand command : after) {
+        for (Command command : after) {
             assertThat(resumed.apply(command)).isEqualTo(whole.apply(command));
         }
         assertThat(resumed.image()).isEqualTo(whole.state.image());
     }
 
     @Property
-    void aCommandChangesNothingIfItIsRefusedOrProposedAgainAtOnce(@ForAll("commands") List<MetadataCommand> commands) {
+    void aCommandChangesNothingIfItIsRefusedOrProposedAgainAtOnce(@ForAll("commands") List<Command> commands) {
         MetadataFixture metadata = new MetadataFixture();
 
-        for (MetadataCommand command : commands) {
+        for (Command command : commands) {
             MetadataImage before = metadata.state.image();
             if (MetadataFixture.isRefused(metadata.apply(command))) {
                 assertThat(metadata.state.image()).isSameAs(before);
-            } else if (!(command instanceof MetadataCommand.AllocateProducerIds)) {
+            } else if (!command.hasAllocateProducerIds()) {
                 metadata.acceptWithoutEffect(command);
             }
         }
     }
 
     @Property
-    void anImageNeverChanges(@ForAll("commands") List<MetadataCommand> commands) {
+    void anImageNeverChanges(@ForAll("commands") List<Command> commands) {
         MetadataFixture metadata = new MetadataFixture();
 
-        for (MetadataCommand command : commands) {
+        for (Command command : commands) {
             MetadataImage before = metadata.state.image();
             String shown = before.toString();
             metadata.apply(command);
@@ -71,10 +71,10 @@ class MetadataProperties {
 
     @Property
     void everyPartitionHasAsManyDifferentRegisteredReplicasAsItsTopicPromises(
-            @ForAll("commands") List<MetadataCommand> commands) {
+            @ForAll("commands") List<Command> commands) {
         MetadataFixture metadata = new MetadataFixture();
 
-        for (MetadataCommand command : commands) {
+        for (Command command : commands) {
             metadata.apply(command);
             MetadataImage image = metadata.state.image();
             for (RegisteredTopic topic : image.topics().values()) {
@@ -89,10 +89,10 @@ class MetadataProperties {
     }
 
     @Property
-    void aTopicIdIsNeverUsedAgainAndItsPartitionsNeverMoveOrShrink(@ForAll("commands") List<MetadataCommand> commands) {
+    void aTopicIdIsNeverUsedAgainAndItsPartitionsNeverMoveOrShrink(@ForAll("commands") List<Command> commands) {
         MetadataFixture metadata = new MetadataFixture();
 
-        for (MetadataCommand command : commands) {
+        for (Command command : commands) {
             MetadataImage before = metadata.state.image();
             metadata.apply(command);
             MetadataImage after = metadata.state.image();
@@ -112,11 +112,11 @@ class MetadataProperties {
     }
 
     @Property
-    void producerIdBlocksAreDisjoint(@ForAll("commands") List<MetadataCommand> commands) {
+    void producerIdBlocksAreDisjoint(@ForAll("commands") List<Command> commands) {
         MetadataFixture metadata = new MetadataFixture();
         Set<Long> given = new HashSet<>();
 
-        for (MetadataCommand command : commands) {
+        for (Command command : commands) {
             if (metadata.apply(command) instanceof MetadataReply.ProducerIds ids) {
                 for (long id = ids.first(); id < ids.end(); id++) {
                     assertThat(given.add(id)).isTrue();
@@ -126,10 +126,10 @@ class MetadataProperties {
     }
 
     @Property
-    void theVersionRisesWithEachChangeAndIsInTheReply(@ForAll("commands") List<MetadataCommand> commands) {
+    void theVersionRisesWithEachChangeAndIsInTheReply(@ForAll("commands") List<Command> commands) {
         MetadataFixture metadata = new MetadataFixture();
 
-        for (MetadataCommand command : commands) {
+        for (Command command : commands) {
             MetadataImage before = metadata.state.image();
             MetadataReply reply = metadata.apply(command);
             MetadataImage after = metadata.state.image();
@@ -143,18 +143,18 @@ class MetadataProperties {
     }
 
     @Property
-    void commandsSurviveTheirBytes(@ForAll("commands") List<MetadataCommand> commands) {
-        for (MetadataCommand command : commands) {
+    void commandsSurviveTheirBytes(@ForAll("commands") List<Command> commands) {
+        for (Command command : commands) {
             assertThat(MetadataCodec.decodeCommand(MetadataCodec.encodeCommand(command, 1)))
                     .isEqualTo(command);
         }
     }
 
     @Property
-    void repliesSurviveTheirBytes(@ForAll("commands") List<MetadataCommand> commands) {
+    void repliesSurviveTheirBytes(@ForAll("commands") List<Command> commands) {
         MetadataFixture metadata = new MetadataFixture();
 
-        for (MetadataCommand command : commands) {
+        for (Command command : commands) {
             MetadataReply reply = metadata.apply(command);
 
             assertThat(MetadataCodec.decodeReply(MetadataCodec.encodeReply(reply)))
@@ -164,49 +164,38 @@ class MetadataProperties {
 
     /** Few names, ids and nodes, so that commands affect each other. Most histories begin with nodes. */
     @Provide
-    Arbitrary<List<MetadataCommand>> commands() {
+    Arbitrary<List<Command>> commands() {
         Arbitrary<UUID> topicIds = Arbitraries.longs().between(1, 6).map(MetadataFixture::topicId);
         Arbitrary<String> names = Arbitraries.of("a", "b", "orders", "..", "no/slash");
         Arbitrary<Map<String, String>> configs =
                 Arbitraries.of(Map.of(), Map.of(), Map.of("max.message.bytes", "2048"), Map.of("retention.ms", "-2"));
-        Arbitrary<MetadataCommand> register = Combinators.combine(
+        Arbitrary<Command> register = Combinators.combine(
                         Arbitraries.integers().between(1, 5),
                         Arbitraries.integers().between(9401, 9402))
                 .as((node, port) -> MetadataFixture.registration(node, port));
-        Arbitrary<MetadataCommand> create = Combinators.combine(
+        Arbitrary<Command> create = Combinators.combine(
                         topicIds,
                         names,
                         Arbitraries.integers().between(0, 7),
                         Arbitraries.of(1, 1, 3, 3, 2, 5),
                         configs)
                 .as((id, name, partitions, factor, set) ->
-                        new MetadataCommand.CreateTopic(id, name, partitions, factor, set, 17));
-        Arbitrary<MetadataCommand> alter = Combinators.combine(
+                        Commands.createTopic(id, name, partitions, factor, set, 17, List.of()));
+        Arbitrary<Command> alter = Combinators.combine(
                         topicIds, configs, Arbitraries.integers().between(0, 9), Arbitraries.of(true, false))
                 .as((id, set, partitions, accept) ->
-                        new MetadataCommand.AlterTopic(id, set, Set.of(), partitions, accept));
-        Arbitrary<MetadataCommand> delete = topicIds.map(MetadataCommand.DeleteTopic::new);
-        Arbitrary<MetadataCommand> allocate =
-                Arbitraries.integers().between(0, 30).map(count -> new MetadataCommand.AllocateProducerIds(1, count));
-        Arbitrary<List<MetadataCommand>> mixed = Arbitraries.oneOf(
-                        register,
-                        create,
-                        create,
-                        create,
-                        alter,
-                        delete,
-                        allocate,
-                        Arbitraries.just(new MetadataCommand.Barrier()))
+                        Commands.alterTopic(id, set, Set.of(), partitions, accept, List.of()));
+        Arbitrary<Command> delete = topicIds.map(Commands::deleteTopic);
+        Arbitrary<Command> allocate =
+                Arbitraries.integers().between(0, 30).map(count -> Commands.allocateProducerIds(1, count));
+        Arbitrary<List<Command>> mixed = Arbitraries.oneOf(
+                        register, create, create, create, alter, delete, allocate, Arbitraries.just(Commands.barrier()))
                 .list()
                 .ofMaxSize(40);
         return Combinators.combine(Arbitraries.integers().between(0, 5), mixed).as((nodes, rest) -> {
-            List<MetadataCommand> all = new ArrayList<>();
+            List<Command> all = new ArrayList<>();
             for (int nodeId = 1; nodeId <= nodes; nodeId++) {
-                all.add(new MetadataCommand.RegisterNode(
-                        nodeId,
-                        new UUID(0, nodeId),
-                        new NodeAddress("127.0.0.1", 9400 + nodeId),
-                        new NodeAddress("127.0.0.1", 9500 + nodeId)));
+                all.add(MetadataFixture.registration(nodeId, 9400 + nodeId));
             }
             all.addAll(rest);
             return all;

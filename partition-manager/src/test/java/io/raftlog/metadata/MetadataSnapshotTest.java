@@ -7,6 +7,7 @@ import io.raftlog.format.Format;
 import io.raftlog.log.disk.ChecksummedFile;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.log.disk.NewerFormatException;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.RaftGroupHandle;
@@ -41,23 +42,29 @@ class MetadataSnapshotTest {
 
     private static MetadataImage metadata() {
         MetadataFixture metadata = new MetadataFixture().nodes(3);
-        metadata.accept(new MetadataCommand.RegisterNode(
-                4, new UUID(9, 4), new NodeAddress("10.0.0.4", 1), new NodeAddress("::1", 65_535)));
+        metadata.accept(Commands.registerNode(
+                new RegisteredNode(
+                        4, new UUID(9, 4), new NodeAddress("10.0.0.4", 1), new NodeAddress("::1", 65_535), 0, ""),
+                Format.NEWEST_LEVEL));
         metadata.create("orders", 6, 3);
         RegisteredTopic gone = metadata.create("gone", 1, 1);
-        metadata.accept(new MetadataCommand.AlterTopic(
-                metadata.topic("orders").id(), Map.of("max.message.bytes", "2048"), Set.of(), 0, false));
-        metadata.accept(new MetadataCommand.DeleteTopic(gone.id()));
-        metadata.accept(new MetadataCommand.AllocateProducerIds(2, 1_000));
-        metadata.accept(new MetadataCommand.RegisterNode(
-                5, new UUID(9, 5), new NodeAddress("10.0.0.5", 1), new NodeAddress("10.0.0.5", 2)));
-        metadata.accept(new MembershipCommand.RemoveNode(5, false));
-        metadata.accept(new MembershipCommand.DrainNode(2));
+        metadata.accept(Commands.alterTopic(
+                metadata.topic("orders").id(), Map.of("max.message.bytes", "2048"), Set.of(), 0, false, List.of()));
+        metadata.accept(Commands.deleteTopic(gone.id()));
+        metadata.accept(Commands.allocateProducerIds(2, 1_000));
+        metadata.accept(Commands.registerNode(
+                new RegisteredNode(
+                        5, new UUID(9, 5), new NodeAddress("10.0.0.5", 1), new NodeAddress("10.0.0.5", 2), 0, ""),
+                Format.NEWEST_LEVEL));
+        metadata.accept(Commands.removeNode(5, false));
+        metadata.accept(Commands.drainNode(2));
         metadata.state.image().membership().reassignments().values().stream()
                 .limit(1)
-                .forEach(step -> metadata.accept(new MembershipCommand.StepDone(step)));
-        metadata.accept(new MetadataCommand.RegisterNode(
-                4, new UUID(9, 44), new NodeAddress("10.0.0.4", 1), new NodeAddress("::1", 65_535)));
+                .forEach(step -> metadata.accept(Commands.stepDone(step)));
+        metadata.accept(Commands.registerNode(
+                new RegisteredNode(
+                        4, new UUID(9, 44), new NodeAddress("10.0.0.4", 1), new NodeAddress("::1", 65_535), 0, ""),
+                Format.NEWEST_LEVEL));
         return metadata.state.image();
     }
 
@@ -164,7 +171,7 @@ class MetadataSnapshotTest {
         assertThatThrownBy(() -> file.read()).isInstanceOf(NewerFormatException.class);
     }
 
-    private static void apply(MetadataStateMachine machine, long index, MetadataCommand command) {
+    private static void apply(MetadataStateMachine machine, long index, Command command) {
         machine.apply(new EntryPosition(2, index), MetadataCodec.encodeCommand(command, 1));
     }
 

@@ -3,6 +3,7 @@ package io.raftlog.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -61,7 +62,7 @@ class MetadataStateTest {
     @Test
     void aCreationProposedTwiceIsAnsweredAsTheFirstTime() {
         metadata.nodes(3);
-        MetadataCommand creation = metadata.creation("orders", 6, 3);
+        Command creation = metadata.creation("orders", 6, 3);
         MetadataReply first = metadata.accept(creation);
 
         MetadataImage created = metadata.state.image();
@@ -73,9 +74,9 @@ class MetadataStateTest {
     @Test
     void aCreationProposedAgainAfterTheTopicWasDeletedDoesNotBringItBack() {
         metadata.nodes(3);
-        MetadataCommand creation = metadata.creation("orders", 6, 3);
+        Command creation = metadata.creation("orders", 6, 3);
         metadata.accept(creation);
-        metadata.accept(new MetadataCommand.DeleteTopic(metadata.topic("orders").id()));
+        metadata.accept(Commands.deleteTopic(metadata.topic("orders").id()));
 
         Refusal refusal = metadata.refuse(creation);
 
@@ -176,16 +177,10 @@ class MetadataStateTest {
                 .hasSize(1);
     }
 
-    private static MetadataCommand roomFor(int nodeId, int replicas) {
-        MetadataCommand.RegisterNode node = MetadataFixture.registration(nodeId, 9400 + nodeId);
-        return new MetadataCommand.RegisterNode(
-                nodeId,
-                node.directoryId(),
-                node.clientAddress(),
-                node.raftAddress(),
-                replicas,
-                "40 threads (TasksMax=)",
-                1);
+    private static Command roomFor(int nodeId, int replicas) {
+        Command.Builder command = MetadataFixture.registration(nodeId, 9400 + nodeId).toBuilder();
+        command.getRegisterNodeBuilder().setMaxReplicas(replicas).setReplicaLimit("40 threads (TasksMax=)");
+        return command.build();
     }
 
     @Test
@@ -230,9 +225,9 @@ class MetadataStateTest {
         RegisteredTopic orders = metadata.create("orders", 1, 1);
 
         metadata.accept(
-                new MetadataCommand.AlterTopic(orders.id(), Map.of("max.message.bytes", "65536"), Set.of(), 0, false));
+                Commands.alterTopic(orders.id(), Map.of("max.message.bytes", "65536"), Set.of(), 0, false, List.of()));
         int smaller = metadata.topic("orders").maxMessageBytes();
-        metadata.accept(new MetadataCommand.AlterTopic(orders.id(), Map.of(), Set.of("max.message.bytes"), 0, false));
+        metadata.accept(Commands.alterTopic(orders.id(), Map.of(), Set.of("max.message.bytes"), 0, false, List.of()));
 
         assertThat(smaller).isEqualTo(65536);
         assertThat(metadata.topic("orders").maxMessageBytes()).isEqualTo(RecordBatch.DEFAULT_MAX_BYTES);
@@ -248,8 +243,8 @@ class MetadataStateTest {
         RegisteredTopic orders = metadata.create("orders", 1, 1);
         String[] keyAndValue = setting.split("=", 2);
 
-        Refusal refusal = metadata.refuse(new MetadataCommand.AlterTopic(
-                orders.id(), Map.of(keyAndValue[0], keyAndValue[1]), Set.of(), 0, false));
+        Refusal refusal = metadata.refuse(Commands.alterTopic(
+                orders.id(), Map.of(keyAndValue[0], keyAndValue[1]), Set.of(), 0, false, List.of()));
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.INVALID_CONFIG);
         assertThat(refusal.message()).contains(keyAndValue[0]);
@@ -259,7 +254,7 @@ class MetadataStateTest {
     void aDeletedTopicLeavesATombstoneAndItsNameIsFree() {
         metadata.nodes(3);
         RegisteredTopic first = metadata.create("orders", 6, 3);
-        metadata.accept(new MetadataCommand.DeleteTopic(first.id()));
+        metadata.accept(Commands.deleteTopic(first.id()));
 
         RegisteredTopic second = metadata.create("orders", 1, 1);
 
@@ -271,16 +266,16 @@ class MetadataStateTest {
     void aDeletionProposedTwiceIsDoneOnce() {
         metadata.nodes(3);
         RegisteredTopic orders = metadata.create("orders", 6, 3);
-        metadata.accept(new MetadataCommand.DeleteTopic(orders.id()));
+        metadata.accept(Commands.deleteTopic(orders.id()));
 
-        metadata.acceptWithoutEffect(new MetadataCommand.DeleteTopic(orders.id()));
+        metadata.acceptWithoutEffect(Commands.deleteTopic(orders.id()));
     }
 
     @Test
     void aTopicIdThatLeavesNoRoomForPartitionsIsRefused() {
         metadata.nodes(1);
 
-        Refusal refusal = metadata.refuse(new MetadataCommand.CreateTopic(new UUID(1, 1), "orders", 1, 1, Map.of(), 0));
+        Refusal refusal = metadata.refuse(Commands.createTopic(new UUID(1, 1), "orders", 1, 1, Map.of(), 0, List.of()));
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.INVALID_REQUEST);
     }
@@ -299,12 +294,11 @@ class MetadataStateTest {
     void aNodeWithAnotherDataDirectoryWaitsUntilItIsOutOfTheMetadataGroupThenRebuildsItsReplicas() {
         metadata.nodes(3);
         RegisteredTopic topic = metadata.create("orders", 1, 3);
-        MetadataCommand wiped = new MetadataCommand.RegisterNode(
-                1, new UUID(7, 7), new NodeAddress("127.0.0.1", 9401), new NodeAddress("127.0.0.1", 9501));
+        Command wiped = MetadataFixture.registration(1, new UUID(7, 7), 9401, 9501);
 
         MetadataReply first = metadata.accept(wiped);
         MetadataReply second = metadata.accept(wiped);
-        metadata.accept(new MembershipCommand.MetadataReplicaRemoved(1));
+        metadata.accept(Commands.metadataReplicaRemoved(1));
         MetadataReply third = metadata.accept(wiped);
 
         assertThat(List.of(first, second))
@@ -323,13 +317,13 @@ class MetadataStateTest {
     void aNodeThatLostItsMetadataIsHeldOffUntilItIsOutOfTheMetadataGroupAndKeepsItsReplicas() {
         MetadataFixture metadata = new MetadataFixture().nodes(3);
         metadata.create("orders", 1, 3);
-        MetadataCommand.RegisterNode registration = MetadataFixture.registration(2, 9402);
-        var lost = new MembershipCommand.ReplaceMetadataReplica(2, registration.directoryId());
+        Command registration = MetadataFixture.registration(2, 9402);
+        var lost = Commands.replaceMetadataReplica(2, new UUID(0, 2));
 
         metadata.accept(lost);
         metadata.acceptWithoutEffect(lost);
         assertThat(metadata.accept(registration)).isInstanceOf(MetadataReply.Refused.class);
-        metadata.accept(new MembershipCommand.MetadataReplicaRemoved(2));
+        metadata.accept(Commands.metadataReplicaRemoved(2));
 
         assertThat(metadata.accept(registration)).isInstanceOf(MetadataReply.Done.class);
         assertThat(metadata.topic("orders").partitions().get(0).replicas()).contains(2);
@@ -342,8 +336,8 @@ class MetadataStateTest {
         RegisteredTopic orders = metadata.create("orders", 2, 3);
         metadata.accept(metadata.partitions("orders", 3, true));
 
-        metadata.accept(new MembershipCommand.ReplicasBegun(1, List.of(orders.partitionId(0), orders.partitionId(2))));
-        metadata.accept(new MembershipCommand.RebuildReplica(orders.partitionId(0), 2));
+        metadata.accept(Commands.replicasBegun(1, List.of(orders.partitionId(0), orders.partitionId(2))));
+        metadata.accept(Commands.rebuildReplica(orders.partitionId(0), 2));
 
         ClusterMembership membership = metadata.state.image().membership();
         assertThat(membership.blank().get(orders.partitionId(0))).containsExactly(3);
@@ -372,8 +366,15 @@ class MetadataStateTest {
 
     @Test
     void aTopicHasAsManyPartitionsAsItsNodesHold() {
-        metadata.accept(new MetadataCommand.RegisterNode(
-                1, new UUID(0, 1), new NodeAddress("n", 9401), new NodeAddress("n", 9501), 1_500, "1500 replicas", 1));
+        metadata.accept(Commands.registerNode(
+                new RegisteredNode(
+                        1,
+                        new UUID(0, 1),
+                        new NodeAddress("n", 9401),
+                        new NodeAddress("n", 9501),
+                        1_500,
+                        "1500 replicas"),
+                1));
 
         assertThat(metadata.refuse(metadata.creation("a", 1_501, 1)).message()).contains("1500 replicas");
         assertThat(metadata.refuse(metadata.creation("a", Integer.MAX_VALUE, 1)).code())
@@ -402,7 +403,7 @@ class MetadataStateTest {
                 List.of(List.of(1, 2, 3), List.of(1, 2, 9)),
                 List.of(List.of(1, 2, 3), List.of(1, 2)),
                 List.of(List.of(1), List.of(2)))) {
-            var grow = new MetadataCommand.AlterTopic(id, Map.of(), Set.of(), 3, true, assignments);
+            var grow = Commands.alterTopic(id, Map.of(), Set.of(), 3, true, assignments);
             assertThat(metadata.refuse(grow).code()).isEqualTo(ErrorCode.INVALID_PLACEMENT);
         }
     }
@@ -411,10 +412,8 @@ class MetadataStateTest {
     void aRaftAddressIsFixedAndBelongsToOneNode() {
         metadata.nodes(2);
 
-        Refusal moved = metadata.refuse(new MetadataCommand.RegisterNode(
-                1, new UUID(0, 1), new NodeAddress("127.0.0.1", 9401), new NodeAddress("127.0.0.1", 9600)));
-        Refusal taken = metadata.refuse(new MetadataCommand.RegisterNode(
-                3, new UUID(0, 3), new NodeAddress("127.0.0.1", 9403), new NodeAddress("127.0.0.1", 9501)));
+        Refusal moved = metadata.refuse(MetadataFixture.registration(1, new UUID(0, 1), 9401, 9600));
+        Refusal taken = metadata.refuse(MetadataFixture.registration(3, new UUID(0, 3), 9403, 9501));
 
         assertThat(moved.code()).isEqualTo(ErrorCode.CONFIG_BROKEN);
         assertThat(taken.code()).isEqualTo(ErrorCode.CONFIG_BROKEN);

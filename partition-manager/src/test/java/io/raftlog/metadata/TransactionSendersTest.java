@@ -2,13 +2,10 @@ package io.raftlog.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.metadata.MetadataCommand.ChangeTransactions;
 import io.raftlog.metadata.transaction.Transaction.Phase;
-import io.raftlog.metadata.transaction.TransactionCommand;
-import io.raftlog.metadata.transaction.TransactionCommand.Begin;
-import io.raftlog.metadata.transaction.TransactionCommand.Decide;
-import io.raftlog.metadata.transaction.TransactionCommand.Enlist;
-import io.raftlog.metadata.transaction.TransactionCommand.Finished;
+import io.raftlog.metadata.transaction.TransactionChanges;
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.raft.EntryPosition;
 import java.util.List;
@@ -25,12 +22,12 @@ class TransactionSendersTest {
     /** The node that proposed it got no answer, and its producer went on through another node. */
     @Test
     void aLateCopyOfACommitDoesNotEndTheNextTransaction() {
-        var offsets = new Enlist("tx", PRODUCER, (short) 0, Set.of(), true, 0);
-        ChangeTransactions commit = from(1, new Decide("tx", PRODUCER, (short) 0, true, 0));
-        metadata.accept(from(2, new Begin("tx", 60_000, PRODUCER, -1, (short) -1, 0)));
+        var offsets = TransactionChanges.enlist("tx", PRODUCER, (short) 0, Set.of(), true, 0);
+        Command commit = from(1, TransactionChanges.decide("tx", PRODUCER, (short) 0, true, 0));
+        metadata.accept(from(2, TransactionChanges.begin("tx", 60_000, PRODUCER, -1, (short) -1, 0)));
         metadata.accept(from(2, offsets));
         metadata.accept(commit);
-        metadata.accept(from(2, new Finished("tx", 1, Set.of(), true)));
+        metadata.accept(from(2, TransactionChanges.finished("tx", 1, Set.of(), true)));
         metadata.accept(from(2, offsets));
 
         assertThat(metadata.refuse(commit).code()).isEqualTo(ErrorCode.METADATA_UNAVAILABLE);
@@ -50,17 +47,17 @@ class TransactionSendersTest {
     /** Its node stood still before it read the request, and the producer repeated it at the next coordinator. */
     @Test
     void aCommitOfAnEarlierCoordinatorDoesNotEndTheNextTransaction() {
-        var offsets = new Enlist("tx", PRODUCER, (short) 0, Set.of(), true, 0);
-        var commit = new Decide("tx", PRODUCER, (short) 0, true, 0);
-        metadata.accept(new MetadataCommand.OpenGroupLog(1));
-        metadata.accept(from(1, new Begin("tx", 60_000, PRODUCER, -1, (short) -1, 0)));
+        var offsets = TransactionChanges.enlist("tx", PRODUCER, (short) 0, Set.of(), true, 0);
+        var commit = TransactionChanges.decide("tx", PRODUCER, (short) 0, true, 0);
+        metadata.accept(Commands.openGroupLog(1));
+        metadata.accept(from(1, TransactionChanges.begin("tx", 60_000, PRODUCER, -1, (short) -1, 0)));
         metadata.accept(from(1, offsets));
-        metadata.accept(new MetadataCommand.OpenGroupLog(2));
-        metadata.accept(new ChangeTransactions(2, ++number, 2, List.of(commit)));
-        metadata.accept(from(2, new Finished("tx", 1, Set.of(), true)));
+        metadata.accept(Commands.openGroupLog(2));
+        metadata.accept(Commands.changeTransactions(2, ++number, 2, List.of(commit)));
+        metadata.accept(from(2, TransactionChanges.finished("tx", 1, Set.of(), true)));
         metadata.accept(from(2, offsets));
 
-        assertThat(metadata.refuse(new ChangeTransactions(1, ++number, 1, List.of(commit)))
+        assertThat(metadata.refuse(Commands.changeTransactions(1, ++number, 1, List.of(commit)))
                         .code())
                 .isEqualTo(ErrorCode.NOT_COORDINATOR);
         assertThat(phase(metadata.state)).isEqualTo(Phase.ONGOING);
@@ -69,14 +66,14 @@ class TransactionSendersTest {
     @Test
     void onlySoManySendersAreRemembered() {
         for (int sender = 0; sender < 2 * REMEMBERED; sender++) {
-            metadata.accept(from(sender, new TransactionCommand.TimeOut("t", 0, 0)));
+            metadata.accept(from(sender, TransactionChanges.timeOut("t", 0, 0)));
         }
 
         assertThat(metadata.state.transactionSenders()).hasSize(REMEMBERED).containsKey(2L * REMEMBERED - 1);
     }
 
-    private ChangeTransactions from(long sender, TransactionCommand command) {
-        return new ChangeTransactions(sender, ++number, 0, List.of(command));
+    private Command from(long sender, TransactionChange command) {
+        return Commands.changeTransactions(sender, ++number, 0, List.of(command));
     }
 
     private static Phase phase(MetadataState state) {

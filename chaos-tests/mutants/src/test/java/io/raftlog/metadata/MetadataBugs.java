@@ -1,5 +1,7 @@
 package io.raftlog.metadata;
 
+import io.raftlog.metadata.v1.ChangeTransactions;
+import io.raftlog.metadata.v1.CreateTopic;
 import java.util.UUID;
 
 /** Bugs of the cluster's metadata. */
@@ -7,12 +9,12 @@ public final class MetadataBugs {
     private MetadataBugs() {}
 
     /** Each replica stamps its own time. */
-    public static long ownTime(MetadataCommand.CreateTopic command) {
+    public static long ownTime(CreateTopic command) {
         return System.nanoTime();
     }
 
     /** Takes every copy of a command for the first. */
-    public static boolean alwaysNew(TransactionSenders senders, MetadataCommand.ChangeTransactions command) {
+    public static boolean alwaysNew(TransactionSenders senders, ChangeTransactions command) {
         return true;
     }
 

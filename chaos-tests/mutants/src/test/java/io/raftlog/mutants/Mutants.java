@@ -199,7 +199,7 @@ final class Mutants {
                     "M10-metadata",
                     "each replica of the metadata stamps a topic with its own time",
                     List.of(in(METADATA + "TopicDecisions", "create")
-                            .calls(METADATA + "MetadataCommand$CreateTopic", "createdAtMs")
+                            .calls(METADATA + "v1.CreateTopic", "getCreatedAtMs")
                             .becomes(METADATA + "MetadataBugs#ownTime")),
                     new Detector(
                             PARTITION_MANAGER,

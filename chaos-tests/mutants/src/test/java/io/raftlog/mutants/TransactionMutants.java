@@ -19,15 +19,15 @@ final class TransactionMutants {
             new Mutant(
                     "M15-copy",
                     "a second copy of a commit ends the producer's next transaction",
-                    List.of(in(METADATA + "MetadataState$Decider", "changeTransactions")
+                    List.of(in(METADATA + "MetadataState", "changeTransactions")
                             .calls(METADATA + "TransactionSenders", "isNew")
                             .becomes(METADATA + "MetadataBugs#alwaysNew")),
                     lateCommit("aLateCopyOfACommitDoesNotEndTheNextTransaction")),
             new Mutant(
                     "M15-coordinator",
                     "a commit that an earlier coordinator was told ends the producer's next transaction",
-                    List.of(in(METADATA + "MetadataState$Decider", "changeTransactions")
-                            .calls(METADATA + "MetadataCommand$ChangeTransactions", "coordinator")
+                    List.of(in(METADATA + "MetadataState", "changeTransactions")
+                            .calls(METADATA + "v1.ChangeTransactions", "getCoordinator")
                             .isLeftOut()),
                     lateCommit("aCommitOfAnEarlierCoordinatorDoesNotEndTheNextTransaction")),
             new Mutant(

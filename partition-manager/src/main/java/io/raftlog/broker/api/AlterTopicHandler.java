@@ -2,7 +2,7 @@ package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.runtime.Answer;
-import io.raftlog.metadata.MetadataCommand;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;
@@ -67,7 +67,7 @@ public final class AlterTopicHandler {
     }
 
     private CompletableFuture<Answer<TopicStatus>> alter(RegisteredTopic topic, TopicChange asked) {
-        var command = new MetadataCommand.AlterTopic(
+        var command = Commands.alterTopic(
                 topic.id(),
                 asked.setConfigs(),
                 asked.unsetConfigs(),

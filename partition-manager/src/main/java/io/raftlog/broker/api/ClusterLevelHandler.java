@@ -4,8 +4,8 @@ import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.NodeLevels;
 import io.raftlog.broker.runtime.Answer;
 import io.raftlog.format.Format;
-import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.Optional;
@@ -46,7 +46,7 @@ public final class ClusterLevelHandler {
             return CompletableFuture.completedFuture(refused.as());
         }
         MetadataImage image = ((Answer.Given<MetadataImage>) fresh).value();
-        Optional<MetadataCommand.RaiseLevel> next = levels.next(image);
+        Optional<Command> next = levels.next(image);
         if (next.isPresent()) {
             return metadata.change(next.get()).thenCompose(this::raiseFrom);
         }

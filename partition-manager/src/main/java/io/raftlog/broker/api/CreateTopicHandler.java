@@ -2,9 +2,11 @@ package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.runtime.Answer;
-import io.raftlog.metadata.MetadataCommand;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.v1.CreateTopic;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.time.InstantSource;
@@ -71,7 +73,7 @@ public final class CreateTopicHandler {
         if (closed.isPresent()) {
             return CompletableFuture.completedFuture(Answer.refused(closed.get()));
         }
-        var command = new MetadataCommand.CreateTopic(
+        var command = Commands.createTopic(
                 PartitionId.toTopicId(ids.get()),
                 asked.name(),
                 asked.partitions() == 0 ? defaults.partitions() : asked.partitions(),
@@ -80,20 +82,20 @@ public final class CreateTopicHandler {
                 clock.millis(),
                 asked.assignments());
         return (asked.dryRun() ? metadata.dryRun(command) : metadata.change(command))
-                .thenApply(answer -> describe(answer, command));
+                .thenApply(answer -> describe(answer, command.getCreateTopic()));
     }
 
-    private Answer<TopicStatus> describe(Answer<MetadataImage> answer, MetadataCommand.CreateTopic command) {
+    private Answer<TopicStatus> describe(Answer<MetadataImage> answer, CreateTopic command) {
         if (answer instanceof Answer.Refused<MetadataImage> refused) {
             return refused.as();
         }
         if (answer instanceof Answer.Given<MetadataImage> given) {
             return given.value()
-                    .topic(command.topicId())
+                    .topic(ByteStrings.uuid(command.getTopicId()))
                     .map(topic -> Answer.of(describer.describe(given.value(), topic)))
                     .orElseGet(() -> Answer.refused(
                             ErrorCode.UNKNOWN_TOPIC,
-                            "topic \"" + command.name() + "\" was created, and deleted at once by another client",
+                            "topic \"" + command.getName() + "\" was created, and deleted at once by another client",
                             ""));
         }
         throw new AssertionError(answer);

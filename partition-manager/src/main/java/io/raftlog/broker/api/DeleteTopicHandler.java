@@ -2,7 +2,7 @@ package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.runtime.Answer;
-import io.raftlog.metadata.MetadataCommand;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.protocol.Refusal;
@@ -53,7 +53,7 @@ public final class DeleteTopicHandler {
     }
 
     private CompletableFuture<Answer<RegisteredTopic>> delete(RegisteredTopic topic, boolean dryRun) {
-        var command = new MetadataCommand.DeleteTopic(topic.id());
+        var command = Commands.deleteTopic(topic.id());
         return (dryRun ? metadata.dryRun(command) : metadata.change(command)).thenApply(answer -> {
             if (answer instanceof Answer.Refused<MetadataImage> refused) {
                 return refused.as();

@@ -2,7 +2,7 @@ package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.runtime.Answer;
-import io.raftlog.metadata.MetadataCommand;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataReply;
 import io.raftlog.protocol.Refusal;
 import java.util.ArrayDeque;
@@ -57,7 +57,7 @@ public final class InitProducerHandler {
     }
 
     private void ask() {
-        metadata.propose(new MetadataCommand.AllocateProducerIds(nodeId, BLOCK)).whenComplete((answer, failure) -> {
+        metadata.propose(Commands.allocateProducerIds(nodeId, BLOCK)).whenComplete((answer, failure) -> {
             if (failure != null) {
                 takeWaiting().forEach(one -> one.completeExceptionally(failure));
             } else if (answer instanceof Answer.Refused<MetadataReply> refused) {

@@ -2,12 +2,13 @@ package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.runtime.Answer;
-import io.raftlog.metadata.MembershipCommand;
-import io.raftlog.metadata.MetadataCommand;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataState;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.metadata.v1.Move;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -41,40 +42,39 @@ public final class MembershipHandler {
     /** @param dryRun only list the moves */
     public CompletableFuture<Answer<List<ReplicaMoveStatus>>> move(List<Target> targets, boolean dryRun) {
         return withImage(image -> {
-            List<MembershipCommand.Move> moves = new ArrayList<>();
+            List<Move> moves = new ArrayList<>();
             for (Target target : targets) {
                 Answer<PartitionId> id = partition(target.topic(), target.partition(), image);
                 if (id instanceof Answer.Refused<PartitionId> refused) {
                     return CompletableFuture.completedFuture(refused.as());
                 }
-                moves.add(new MembershipCommand.Move(((Answer.Given<PartitionId>) id).value(), target.nodeIds()));
+                moves.add(Commands.move(((Answer.Given<PartitionId>) id).value(), target.nodeIds()));
             }
-            return change(new MembershipCommand.MoveReplicas(moves), image, dryRun);
+            return change(Commands.moveReplicas(moves), image, dryRun);
         });
     }
 
     /** Starts the moves after which all nodes hold and lead about equally many replicas. */
     public CompletableFuture<Answer<List<ReplicaMoveStatus>>> evenOut(boolean dryRun) {
-        return withImage(image ->
-                change(new MembershipCommand.MoveReplicas(MetadataState.movesToEvenOut(image)), image, dryRun));
+        return withImage(image -> change(Commands.moveReplicas(MetadataState.movesToEvenOut(image)), image, dryRun));
     }
 
     public CompletableFuture<Answer<List<ReplicaMoveStatus>>> cancel(String topic, int partition) {
         return withImage(image -> {
             Answer<PartitionId> id = partition(topic, partition, image);
             return id instanceof Answer.Given<PartitionId> given
-                    ? change(new MembershipCommand.CancelMove(given.value()), image, false)
+                    ? change(Commands.cancelMove(given.value()), image, false)
                     : CompletableFuture.completedFuture(((Answer.Refused<PartitionId>) id).as());
         });
     }
 
     public CompletableFuture<Answer<List<ReplicaMoveStatus>>> change(
             int nodeId, NodeStateRequest change, boolean dryRun) {
-        MembershipCommand command = switch (change) {
-            case DRAIN -> new MembershipCommand.DrainNode(nodeId);
-            case UNDRAIN -> new MembershipCommand.UndrainNode(nodeId);
-            case REMOVE -> new MembershipCommand.RemoveNode(nodeId, false);
-            case REMOVE_WITH_REPLICAS -> new MembershipCommand.RemoveNode(nodeId, true);
+        Command command = switch (change) {
+            case DRAIN -> Commands.drainNode(nodeId);
+            case UNDRAIN -> Commands.undrainNode(nodeId);
+            case REMOVE -> Commands.removeNode(nodeId, false);
+            case REMOVE_WITH_REPLICAS -> Commands.removeNode(nodeId, true);
         };
         return withImage(image -> image.node(nodeId).isPresent()
                 ? change(command, image, dryRun)
@@ -86,7 +86,7 @@ public final class MembershipHandler {
     }
 
     private CompletableFuture<Answer<List<ReplicaMoveStatus>>> change(
-            MetadataCommand command, MetadataImage before, boolean dryRun) {
+            Command command, MetadataImage before, boolean dryRun) {
         return (dryRun ? metadata.dryRun(command) : metadata.change(command)).thenApply(answer -> {
             if (answer instanceof Answer.Given<MetadataImage> after) {
                 return Answer.of(ReplicaMoveStatus.begun(before, after.value()));

@@ -3,13 +3,14 @@ package io.raftlog.broker.cluster;
 import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.common.Futures;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.LatestMetadata;
-import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataReply;
 import io.raftlog.metadata.MetadataState;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.raft.ProposalRejectedException;
@@ -45,7 +46,7 @@ public final class MetadataAccess {
         this.timeout = timeout;
         this.executor = executor;
         this.catchUp = new CoalescedCalls(
-                () -> group.propose(new MetadataCommand.Barrier())
+                () -> group.propose(Commands.barrier())
                         .thenCompose(this::applied)
                         .thenApply(image -> null),
                 timer,
@@ -101,7 +102,7 @@ public final class MetadataAccess {
     }
 
     /** The answer of the metadata group, without waiting for this node's image. */
-    public CompletableFuture<Answer<MetadataReply>> propose(MetadataCommand command) {
+    public CompletableFuture<Answer<MetadataReply>> propose(Command command) {
         return group.propose(command)
                 .handleAsync(
                         (reply, failure) -> {
@@ -117,7 +118,7 @@ public final class MetadataAccess {
     }
 
     /** Proposes a change and answers once this node's own image shows it. */
-    public CompletableFuture<Answer<MetadataImage>> change(MetadataCommand command) {
+    public CompletableFuture<Answer<MetadataImage>> change(Command command) {
         return propose(command).thenCompose(answer -> {
             if (answer instanceof Answer.Refused<MetadataReply> refused) {
                 return CompletableFuture.completedFuture(refused.as());
@@ -142,14 +143,14 @@ public final class MetadataAccess {
     }
 
     /** What a change would result in, computed on a copy of the up-to-date state. */
-    public CompletableFuture<Answer<MetadataImage>> dryRun(MetadataCommand command) {
+    public CompletableFuture<Answer<MetadataImage>> dryRun(Command command) {
         return freshImage()
                 .thenApply(fresh -> fresh instanceof Answer.Given<MetadataImage> image
                         ? tryOn(new MetadataState(image.value()), command)
                         : fresh);
     }
 
-    private static Answer<MetadataImage> tryOn(MetadataState state, MetadataCommand command) {
+    private static Answer<MetadataImage> tryOn(MetadataState state, Command command) {
         return state.apply(command) instanceof MetadataReply.Refused refused
                 ? Answer.refused(refused.refusal())
                 : Answer.of(state.image());

@@ -1,7 +1,7 @@
 package io.raftlog.broker.cluster;
 
-import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataReply;
+import io.raftlog.metadata.v1.Command;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -18,7 +18,7 @@ public interface MetadataGroup {
      * Proposes a command until it is answered or a deadline passes. After any failure except {@link
      * io.raftlog.raft.ProposalRejectedException} the outcome is unknown.
      */
-    CompletableFuture<MetadataReply> propose(MetadataCommand command);
+    CompletableFuture<MetadataReply> propose(Command command);
 
     /** 0 if unknown. */
     int leaderId();

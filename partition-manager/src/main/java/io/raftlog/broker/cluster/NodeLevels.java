@@ -1,7 +1,8 @@
 package io.raftlog.broker.cluster;
 
-import io.raftlog.metadata.MetadataCommand;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.v1.Command;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntUnaryOperator;
@@ -23,11 +24,11 @@ public record NodeLevels(IntUnaryOperator newest) {
     }
 
     /** The command that raises the cluster by one level; empty unless every node can do that level. */
-    public Optional<MetadataCommand.RaiseLevel> next(MetadataImage image) {
+    public Optional<Command> next(MetadataImage image) {
         int next = image.level() + 1;
         Set<Integer> able = able(image, next);
         return !able.isEmpty() && able.equals(image.nodes().keySet())
-                ? Optional.of(new MetadataCommand.RaiseLevel(next, able))
+                ? Optional.of(Commands.raiseLevel(next, able))
                 : Optional.empty();
     }
 }

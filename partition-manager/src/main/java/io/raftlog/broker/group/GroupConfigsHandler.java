@@ -1,7 +1,7 @@
 package io.raftlog.broker.group;
 
 import io.raftlog.broker.runtime.Answer;
-import io.raftlog.metadata.MetadataCommand.AlterGroupConfigs;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.protocol.Refusal;
 import java.util.HashMap;
@@ -52,7 +52,7 @@ public final class GroupConfigsHandler {
                     return rules.check(after)
                             .map(refusal -> CompletableFuture.completedFuture(Answer.<MetadataImage>refused(refusal)))
                             .orElseGet(() -> access.metadata()
-                                    .change(new AlterGroupConfigs(groupId, configs, Set.of(), rules.maxGroups())));
+                                    .change(Commands.alterGroupConfigs(groupId, configs, Set.of(), rules.maxGroups())));
                 }));
     }
 }

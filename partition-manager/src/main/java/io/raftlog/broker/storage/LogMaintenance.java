@@ -5,8 +5,8 @@ import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.log.Throttle;
 import io.raftlog.log.compaction.LogCleaner;
 import io.raftlog.metadata.LatestMetadata;
-import io.raftlog.metadata.MembershipCommand;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LogMaintainer;
 import java.time.Duration;
@@ -47,7 +47,7 @@ public final class LogMaintenance implements AutoCloseable {
             LatestMetadata images,
             OpenReplicas replicas,
             InstantSource clock,
-            Consumer<MembershipCommand> reports) {
+            Consumer<Command> reports) {
         NodeConfig.Upkeep settings = config.upkeep();
         this.replicas = replicas;
         this.upkeep = new LogRetention(

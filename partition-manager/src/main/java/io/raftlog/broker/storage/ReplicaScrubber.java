@@ -2,8 +2,9 @@ package io.raftlog.broker.storage;
 
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.IoThrottle;
-import io.raftlog.metadata.MembershipCommand;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica;
 import java.io.IOException;
@@ -37,7 +38,7 @@ final class ReplicaScrubber {
 
     private final int nodeId;
     private final Supplier<Collection<PartitionReplica>> replicas;
-    private final Consumer<MembershipCommand> reports;
+    private final Consumer<Command> reports;
     private final Duration interval;
     private final IoThrottle pace;
     private final LongSupplier nanoTime;
@@ -52,7 +53,7 @@ final class ReplicaScrubber {
     ReplicaScrubber(
             int nodeId,
             Supplier<Collection<PartitionReplica>> replicas,
-            Consumer<MembershipCommand> reports,
+            Consumer<Command> reports,
             Duration interval,
             IoThrottle pace,
             LongSupplier nanoTime) {
@@ -121,7 +122,7 @@ final class ReplicaScrubber {
                 .isPresent();
         if (!justReported && othersHaveIt && image.membership().reassignment(id).isEmpty()) {
             reportedAt.put(replica, now);
-            reports.accept(new MembershipCommand.RebuildReplica(id, nodeId));
+            reports.accept(Commands.rebuildReplica(id, nodeId));
         }
     }
 

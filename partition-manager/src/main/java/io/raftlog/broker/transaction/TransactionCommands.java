@@ -2,10 +2,10 @@ package io.raftlog.broker.transaction;
 
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.common.Futures;
-import io.raftlog.metadata.MetadataCommand;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataReply;
-import io.raftlog.metadata.transaction.TransactionCommand;
 import io.raftlog.metadata.transaction.TransactionReply;
+import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ public final class TransactionCommands {
 
     static final long ANY = 0;
 
-    private record Waiting(TransactionCommand command, long coordinator, CompletableFuture<TransactionReply> reply) {}
+    private record Waiting(TransactionChange command, long coordinator, CompletableFuture<TransactionReply> reply) {}
 
     private final MetadataGroup group;
     private final long sender = ThreadLocalRandom.current().nextLong();
@@ -44,17 +44,17 @@ public final class TransactionCommands {
     }
 
     /** Never fails: if the outcome is unknown, the reply is a refusal that says so. */
-    public CompletableFuture<TransactionReply> send(TransactionCommand command) {
+    public CompletableFuture<TransactionReply> send(TransactionChange command) {
         return send(command, ANY);
     }
 
     /**
-     * As {@link #send(TransactionCommand)}, but without effect once another coordinator has started: the producer has repeated the
+     * As {@link #send(TransactionChange)}, but without effect once another coordinator has started: the producer has repeated the
      * command there, and may be in its next transaction.
      *
      * @param coordinator the epoch in which the command was taken
      */
-    public CompletableFuture<TransactionReply> send(TransactionCommand command, long coordinator) {
+    public CompletableFuture<TransactionReply> send(TransactionChange command, long coordinator) {
         Waiting one = new Waiting(command, coordinator, new CompletableFuture<>());
         synchronized (this) {
             if (waiting.size() >= MOST_WAITING) {
@@ -88,13 +88,13 @@ public final class TransactionCommands {
                 Waiting one = all.next();
                 if (one.coordinator() == coordinator) {
                     sent.add(one);
-                    characters += one.command().id().length();
+                    characters += one.command().getId().length();
                     all.remove();
                 }
             }
             number = ++entries;
         }
-        group.propose(new MetadataCommand.ChangeTransactions(
+        group.propose(Commands.changeTransactions(
                         sender,
                         number,
                         coordinator,

@@ -3,10 +3,9 @@ package io.raftlog.broker.transaction;
 import io.raftlog.broker.config.TransactionLimits;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Phase;
-import io.raftlog.metadata.transaction.TransactionCommand;
-import io.raftlog.metadata.transaction.TransactionCommand.Forget;
-import io.raftlog.metadata.transaction.TransactionCommand.TimeOut;
+import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.metadata.transaction.Transactions;
+import io.raftlog.metadata.v1.TransactionChange;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -71,8 +70,8 @@ public final class TransactionExpiration {
     }
 
     /** The commands to propose now. If one is lost, a later call returns it again. */
-    List<TransactionCommand> due(Transactions transactions) {
-        List<TransactionCommand> commands = timedOut(transactions);
+    List<TransactionChange> due(Transactions transactions) {
+        List<TransactionChange> commands = timedOut(transactions);
         long sinceCheckNanos = nanoTime.getAsLong() - lastIdCheckNanos;
         if (transactions.bytes() > limits.maxIdBytes()
                 || sinceCheckNanos
@@ -83,7 +82,7 @@ public final class TransactionExpiration {
             List<Transaction> unused = toForget(transactions);
             for (int from = 0; from < unused.size(); from += MAX_IDS_PER_COMMAND) {
                 List<Transaction> some = unused.subList(from, Math.min(unused.size(), from + MAX_IDS_PER_COMMAND));
-                commands.add(new Forget(
+                commands.add(TransactionChanges.forget(
                         some.stream().map(Transaction::producerId).toList(),
                         some.stream().mapToLong(Transaction::changedAtMs).max().orElseThrow()));
             }
@@ -92,11 +91,11 @@ public final class TransactionExpiration {
     }
 
     /** The time of day tells the age of a transaction only when it is first seen, because that clock may jump. */
-    private List<TransactionCommand> timedOut(Transactions transactions) {
+    private List<TransactionChange> timedOut(Transactions transactions) {
         List<Transaction> unfinished = transactions.unfinished();
         long nowMs = clock.millis();
         long nowNanos = nanoTime.getAsLong();
-        List<TransactionCommand> commands = new ArrayList<>();
+        List<TransactionChange> commands = new ArrayList<>();
         Map<Open, Long> deadlines = new HashMap<>();
         for (Transaction transaction : unfinished) {
             if (transaction.phase() == Phase.ONGOING) {
@@ -106,7 +105,7 @@ public final class TransactionExpiration {
                         open, nowNanos + TimeUnit.MILLISECONDS.toNanos(Math.max(-1, leftMs)));
                 deadlines.put(open, deadline);
                 if (nowNanos - deadline > 0) {
-                    commands.add(new TimeOut(transaction.id(), transaction.number(), nowMs));
+                    commands.add(TransactionChanges.timeOut(transaction.id(), transaction.number(), nowMs));
                 }
             }
         }

@@ -6,9 +6,9 @@ import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Phase;
-import io.raftlog.metadata.transaction.TransactionCommand;
-import io.raftlog.metadata.transaction.TransactionCommand.Enlist;
+import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.metadata.transaction.TransactionReply;
+import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
@@ -118,7 +118,8 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
                 producerId,
                 epoch,
                 partitions,
-                missing -> enlist(new Enlist(transactionalId, producerId, epoch, missing, false, clock.millis())));
+                missing -> enlist(
+                        TransactionChanges.enlist(transactionalId, producerId, epoch, missing, false, clock.millis())));
     }
 
     /**
@@ -181,10 +182,10 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
 
     /** As {@link #enlist(String, long, short, Set)}, for offsets that the producer is about to commit. */
     public CompletableFuture<TransactionReply> enlistOffsets(String transactionalId, long producerId, short epoch) {
-        return enlist(new Enlist(transactionalId, producerId, epoch, Set.of(), true, clock.millis()));
+        return enlist(TransactionChanges.enlist(transactionalId, producerId, epoch, Set.of(), true, clock.millis()));
     }
 
-    private CompletableFuture<TransactionReply> enlist(Enlist enlist) {
+    private CompletableFuture<TransactionReply> enlist(TransactionChange enlist) {
         return enlist(enlist, TransactionCommands.ANY);
     }
 
@@ -192,16 +193,17 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
      * Adds partitions or offsets to a transaction. Waits while the one before is ending, five seconds at most: its producer would
      * be told to ask again, and some clients give up then.
      *
-     * @param coordinator as in {@link TransactionCommands#send(TransactionCommand, long)}
+     * @param coordinator as in {@link TransactionCommands#send(TransactionChange, long)}
      */
-    public CompletableFuture<TransactionReply> enlist(Enlist enlist, long coordinator) {
+    public CompletableFuture<TransactionReply> enlist(TransactionChange enlist, long coordinator) {
         // A copy that lacks the producer's epoch is behind, unless no such epoch was given out.
         return waitWhile(
-                        enlist.id(),
-                        before -> before.producerId() == enlist.producerId() && before.epoch() < enlist.epoch(),
+                        enlist.getId(),
+                        before -> before.producerId() == enlist.getEnlist().getProducerId()
+                                && before.epoch() < enlist.getEnlist().getEpoch(),
                         USUALLY_BEHIND)
                 .thenCompose(current ->
-                        waitWhile(enlist.id(), before -> before.phase().ending(), BEHIND))
+                        waitWhile(enlist.getId(), before -> before.phase().ending(), BEHIND))
                 .thenCompose(ended -> commands.send(enlist, coordinator));
     }
 

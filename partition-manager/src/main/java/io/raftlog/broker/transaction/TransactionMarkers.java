@@ -4,7 +4,7 @@ import io.raftlog.broker.storage.LocalPartitions;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Phase;
-import io.raftlog.metadata.transaction.TransactionCommand;
+import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;
 import io.raftlog.partition.LocalPartition;
@@ -126,7 +126,7 @@ public final class TransactionMarkers {
 
     /** If the report is lost, the next pass finds the transaction as it was, ends nothing, and reports again. */
     private void report(Marker marker) {
-        commands.send(new TransactionCommand.Finished(
+        commands.send(TransactionChanges.finished(
                         marker.id(),
                         marker.number(),
                         marker.partition().stream().collect(Collectors.toSet()),

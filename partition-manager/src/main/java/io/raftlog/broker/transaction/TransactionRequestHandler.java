@@ -4,12 +4,10 @@ import io.raftlog.broker.api.InitProducerHandler;
 import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Phase;
-import io.raftlog.metadata.transaction.TransactionCommand;
-import io.raftlog.metadata.transaction.TransactionCommand.Begin;
-import io.raftlog.metadata.transaction.TransactionCommand.Decide;
-import io.raftlog.metadata.transaction.TransactionCommand.Enlist;
+import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.metadata.transaction.TransactionReply;
 import io.raftlog.metadata.transaction.TransactionReply.Begun;
+import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
@@ -65,7 +63,7 @@ public final class TransactionRequestHandler {
             }
             TransactionalProducer producer = given.value();
             return send(
-                    new Enlist(
+                    TransactionChanges.enlist(
                             producer.transactionalId(),
                             producer.id(),
                             producer.epoch(),
@@ -102,7 +100,7 @@ public final class TransactionRequestHandler {
             }
             return transactions
                     .commands()
-                    .send(new Begin(
+                    .send(TransactionChanges.begin(
                             id,
                             Math.toIntExact(timeout.toMillis()),
                             fresh.value(),
@@ -127,7 +125,8 @@ public final class TransactionRequestHandler {
 
     private CompletableFuture<Answer<TransactionalProducer>> decide(TransactionalProducer producer, boolean commit) {
         return send(
-                        new Decide(producer.transactionalId(), producer.id(), producer.epoch(), commit, clock.millis()),
+                        TransactionChanges.decide(
+                                producer.transactionalId(), producer.id(), producer.epoch(), commit, clock.millis()),
                         producer)
                 .thenApply(answer -> isEnding(answer) ? Answer.of(producer) : answer);
     }
@@ -178,7 +177,7 @@ public final class TransactionRequestHandler {
     }
 
     private CompletableFuture<Answer<TransactionalProducer>> send(
-            TransactionCommand command, TransactionalProducer producer) {
+            TransactionChange command, TransactionalProducer producer) {
         return transactions
                 .commands()
                 .send(command)

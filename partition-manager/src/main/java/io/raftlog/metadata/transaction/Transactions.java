@@ -4,13 +4,14 @@ import static io.raftlog.metadata.transaction.Transaction.NO_EPOCH;
 import static io.raftlog.metadata.transaction.Transaction.NO_PRODUCER;
 
 import io.raftlog.metadata.transaction.Transaction.Phase;
-import io.raftlog.metadata.transaction.TransactionCommand.Begin;
-import io.raftlog.metadata.transaction.TransactionCommand.Decide;
-import io.raftlog.metadata.transaction.TransactionCommand.End;
-import io.raftlog.metadata.transaction.TransactionCommand.Enlist;
-import io.raftlog.metadata.transaction.TransactionCommand.Finished;
-import io.raftlog.metadata.transaction.TransactionCommand.Forget;
-import io.raftlog.metadata.transaction.TransactionCommand.TimeOut;
+import io.raftlog.metadata.v1.BeginTransactions;
+import io.raftlog.metadata.v1.DecideTransaction;
+import io.raftlog.metadata.v1.EndTransaction;
+import io.raftlog.metadata.v1.EnlistPartitions;
+import io.raftlog.metadata.v1.ForgetTransactionalIds;
+import io.raftlog.metadata.v1.TimeOutTransaction;
+import io.raftlog.metadata.v1.TransactionChange;
+import io.raftlog.metadata.v1.TransactionFinished;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -112,23 +113,18 @@ public final class Transactions {
      *
      * @param exists whether there is such a partition
      */
-    public TransactionReply apply(TransactionCommand command, Predicate<PartitionId> exists) {
-        if (command instanceof Begin begin) {
-            return begin(begin);
-        } else if (command instanceof Enlist enlist) {
-            return enlist(enlist, exists);
-        } else if (command instanceof Decide decide) {
-            return decide(decide);
-        } else if (command instanceof End end) {
-            return end(end);
-        } else if (command instanceof Finished finished) {
-            return finish(finished);
-        } else if (command instanceof TimeOut timeOut) {
-            return timeOut(timeOut);
-        } else if (command instanceof Forget forget) {
-            return forget(forget);
-        }
-        throw new AssertionError(command);
+    public TransactionReply apply(TransactionChange change, Predicate<PartitionId> exists) {
+        String id = change.getId();
+        return switch (change.getChangeCase()) {
+            case BEGIN -> begin(id, change.getBegin());
+            case ENLIST -> enlist(id, change.getEnlist(), exists);
+            case DECIDE -> decide(id, change.getDecide());
+            case END -> end(id, change.getEnd());
+            case FINISHED -> finish(id, change.getFinished());
+            case TIME_OUT -> timeOut(id, change.getTimeOut());
+            case FORGET -> forget(change.getForget());
+            case CHANGE_NOT_SET -> throw new IllegalArgumentException("empty transaction change");
+        };
     }
 
     /** A deleted topic gets no markers. */
@@ -141,45 +137,46 @@ public final class Transactions {
         }
     }
 
-    private TransactionReply begin(Begin begin) {
-        Transaction now = byId.get(begin.id());
+    private TransactionReply begin(String id, BeginTransactions begin) {
+        short epoch = (short) begin.getEpoch();
+        Transaction now = byId.get(id);
         if (now == null) {
             return begun(
-                    Transaction.ofNewProducer(begin.id(), begin.newProducerId(), begin.timeoutMs(), begin.nowMs()));
+                    Transaction.ofNewProducer(id, begin.getNewProducerId(), begin.getTimeoutMs(), begin.getNowMs()));
         }
-        if (!mayBegin(begin, now)) {
-            return fenced(now, begin.producerId(), begin.epoch());
+        if (!mayBegin(begin, epoch, now)) {
+            return fenced(now, begin.getProducerId(), epoch);
         }
         if (now.phase().ending()) {
             return stillEnding(now);
         }
         if (now.phase() == Phase.ONGOING) {
             // A producer that asks for its own next epoch gets it when it asks again (KIP-360).
-            boolean own = begin.producerId() == now.producerId() && begin.epoch() == now.epoch();
-            put(own ? now.ended(false, begin.nowMs()) : now.abortedAndFenced(begin.nowMs()));
+            boolean own = begin.getProducerId() == now.producerId() && epoch == now.epoch();
+            put(own ? now.ended(false, begin.getNowMs()) : now.abortedAndFenced(begin.getNowMs()));
             return stillEnding(now);
         }
-        if (begin.epoch() != NO_EPOCH && begin.epoch() != now.epoch() && now.epoch() != Short.MAX_VALUE) {
+        if (epoch != NO_EPOCH && epoch != now.epoch() && now.epoch() != Short.MAX_VALUE) {
             // It asks again, because the answer with its new epoch was lost.
-            return begun(
-                    now.taken(now.producerId(), now.epoch(), now.previousEpoch(), begin.timeoutMs(), begin.nowMs()));
+            return begun(now.taken(
+                    now.producerId(), now.epoch(), now.previousEpoch(), begin.getTimeoutMs(), begin.getNowMs()));
         }
         return begun(
                 Transaction.isLast(now.epoch())
-                        ? now.taken(begin.newProducerId(), (short) 0, begin.epoch(), begin.timeoutMs(), begin.nowMs())
+                        ? now.taken(begin.getNewProducerId(), (short) 0, epoch, begin.getTimeoutMs(), begin.getNowMs())
                         : now.taken(
                                 now.producerId(),
                                 (short) (now.epoch() + 1),
-                                begin.epoch(),
-                                begin.timeoutMs(),
-                                begin.nowMs()));
+                                epoch,
+                                begin.getTimeoutMs(),
+                                begin.getNowMs()));
     }
 
     /** Whether a producer that had an epoch before still has the latest, or had it when it first asked for the next. */
-    private static boolean mayBegin(Begin begin, Transaction now) {
-        return begin.producerId() == NO_PRODUCER
-                || (begin.producerId() == now.producerId() && begin.epoch() == now.epoch())
-                || now.wasOf(begin.producerId(), begin.epoch());
+    private static boolean mayBegin(BeginTransactions begin, short epoch, Transaction now) {
+        return begin.getProducerId() == NO_PRODUCER
+                || (begin.getProducerId() == now.producerId() && epoch == now.epoch())
+                || now.wasOf(begin.getProducerId(), epoch);
     }
 
     private TransactionReply begun(Transaction next) {
@@ -187,46 +184,46 @@ public final class Transactions {
         return new TransactionReply.Begun(next.producerId(), next.epoch());
     }
 
-    private TransactionReply enlist(Enlist enlist, Predicate<PartitionId> exists) {
-        Transaction now = byId.get(enlist.id());
-        Optional<TransactionReply> refused = refusal(now, enlist.id(), enlist.producerId(), enlist.epoch());
+    private TransactionReply enlist(String id, EnlistPartitions enlist, Predicate<PartitionId> exists) {
+        Transaction now = byId.get(id);
+        Optional<TransactionReply> refused = refusal(now, id, enlist.getProducerId(), (short) enlist.getEpoch());
         if (now == null || refused.isPresent()) {
             return refused.orElseThrow();
         }
         if (now.phase().ending()) {
             return stillEnding(now);
         }
-        Optional<PartitionId> missing = enlist.partitions().stream()
-                .filter(partition -> !exists.test(partition))
-                .findFirst();
+        Set<PartitionId> partitions = PartitionIds.fromProto(enlist.getPartitionsList());
+        Optional<PartitionId> missing =
+                partitions.stream().filter(partition -> !exists.test(partition)).findFirst();
         if (missing.isPresent()) {
             return refused(ErrorCode.UNKNOWN_PARTITION, "partition " + missing.get() + " was deleted");
         }
-        put(now.with(enlist.partitions(), enlist.offsets(), enlist.nowMs()));
+        put(now.with(partitions, enlist.getOffsets(), enlist.getNowMs()));
         return DONE;
     }
 
-    private TransactionReply decide(Decide decide) {
-        Transaction now = byId.get(decide.id());
-        Optional<TransactionReply> refused = refusal(now, decide.id(), decide.producerId(), decide.epoch());
+    private TransactionReply decide(String id, DecideTransaction decide) {
+        Transaction now = byId.get(id);
+        Optional<TransactionReply> refused = refusal(now, id, decide.getProducerId(), (short) decide.getEpoch());
         if (now == null || refused.isPresent()) {
             return refused.orElseThrow();
         }
         if (now.phase() == Phase.ONGOING) {
-            put(decide.commit() ? now.committed(decide.nowMs()) : now.aborted(decide.nowMs()));
+            put(decide.getCommit() ? now.committed(decide.getNowMs()) : now.aborted(decide.getNowMs()));
             return DONE;
         }
-        if (now.phase() == (decide.commit() ? Phase.PREPARE_COMMIT : Phase.PREPARE_ABORT)) {
+        if (now.phase() == (decide.getCommit() ? Phase.PREPARE_COMMIT : Phase.PREPARE_ABORT)) {
             return stillEnding(now);
         }
-        return now.phase() == complete(decide.commit()) ? DONE : impossible(now, decide.commit());
+        return now.phase() == complete(decide.getCommit()) ? DONE : impossible(now, decide.getCommit());
     }
 
-    private TransactionReply end(End end) {
-        Transaction now = byId.get(end.id());
-        boolean again = now != null && now.wasOf(end.producerId(), end.epoch());
-        Optional<TransactionReply> refused =
-                again ? Optional.empty() : refusal(now, end.id(), end.producerId(), end.epoch());
+    private TransactionReply end(String id, EndTransaction end) {
+        short epoch = (short) end.getEpoch();
+        Transaction now = byId.get(id);
+        boolean again = now != null && now.wasOf(end.getProducerId(), epoch);
+        Optional<TransactionReply> refused = again ? Optional.empty() : refusal(now, id, end.getProducerId(), epoch);
         if (now == null || refused.isPresent()) {
             return refused.orElseThrow();
         }
@@ -236,22 +233,22 @@ public final class Transactions {
         Transaction ended = now;
         if (!again) {
             // Also without a transaction: the producer does not know whether its first batch has begun one.
-            if (end.commit() && now.phase() != Phase.ONGOING) {
+            if (end.getCommit() && now.phase() != Phase.ONGOING) {
                 return impossible(now, true);
             }
-            ended = now.ended(end.commit(), end.nowMs());
+            ended = now.ended(end.getCommit(), end.getNowMs());
             put(ended);
-        } else if (now.phase() != complete(end.commit())) {
+        } else if (now.phase() != complete(end.getCommit())) {
             // A late copy; or the transaction has timed out. In Kafka, this is the error since KAFKA-20785.
             return now.phase() == Phase.COMPLETE_COMMIT
                     ? impossible(now, false)
-                    : fenced(now, end.producerId(), end.epoch());
+                    : fenced(now, end.getProducerId(), epoch);
         }
         if (ended.epoch() != Short.MAX_VALUE) {
             return new TransactionReply.Begun(ended.producerId(), ended.epoch());
         }
         // The markers need the old producer id. The producer asks again, and gets the new one when they are written.
-        return ended.phase().ending() ? stillEnding(ended) : begun(ended.renewed(end.newProducerId()));
+        return ended.phase().ending() ? stillEnding(ended) : begun(ended.renewed(end.getNewProducerId()));
     }
 
     private static Phase complete(boolean commit) {
@@ -265,27 +262,27 @@ public final class Transactions {
                         + now.phase());
     }
 
-    private TransactionReply finish(Finished finished) {
-        Transaction now = byId.get(finished.id());
-        if (now != null && now.number() == finished.number() && now.phase().ending()) {
-            put(now.without(finished.partitions()::contains, finished.offsets()));
+    private TransactionReply finish(String id, TransactionFinished finished) {
+        Transaction now = byId.get(id);
+        if (now != null && now.number() == finished.getNumber() && now.phase().ending()) {
+            put(now.without(PartitionIds.fromProto(finished.getPartitionsList())::contains, finished.getOffsets()));
         }
         return DONE;
     }
 
-    private TransactionReply timeOut(TimeOut timeOut) {
-        Transaction now = byId.get(timeOut.id());
-        if (now != null && now.number() == timeOut.number() && now.phase() == Phase.ONGOING) {
+    private TransactionReply timeOut(String id, TimeOutTransaction timeOut) {
+        Transaction now = byId.get(id);
+        if (now != null && now.number() == timeOut.getNumber() && now.phase() == Phase.ONGOING) {
             // Not as fenced: its producer may find out, and go on with the next transaction.
-            put(now.ended(false, timeOut.nowMs()));
+            put(now.ended(false, timeOut.getNowMs()));
         }
         return DONE;
     }
 
-    private TransactionReply forget(Forget forget) {
-        for (long producerId : forget.producerIds()) {
+    private TransactionReply forget(ForgetTransactionalIds forget) {
+        for (long producerId : forget.getProducerIdsList()) {
             ofProducer(producerId)
-                    .filter(now -> !now.phase().unfinished() && now.changedAtMs() <= forget.unusedSinceMs())
+                    .filter(now -> !now.phase().unfinished() && now.changedAtMs() <= forget.getUnusedSinceMs())
                     .ifPresent(unused -> {
                         byId.remove(unused.id());
                         ids.remove(producerId);

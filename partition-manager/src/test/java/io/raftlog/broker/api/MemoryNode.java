@@ -10,12 +10,15 @@ import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.broker.storage.LocalPartitions;
+import io.raftlog.format.Format;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataCodec;
-import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataReply;
 import io.raftlog.metadata.MetadataStateMachine;
+import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
@@ -56,7 +59,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
 
     public final Map<PartitionId, MemoryPartition> partitions = new LinkedHashMap<>();
     final LatestMetadata images = new LatestMetadata();
-    final List<MetadataCommand> proposed = new ArrayList<>();
+    final List<Command> proposed = new ArrayList<>();
     public final ServingGate gate = new ServingGate();
     public final ByteBudget inFlight = new ByteBudget(IN_FLIGHT);
     Executor codecs = Runnable::run;
@@ -75,19 +78,29 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
 
     public MemoryNode() {
         for (int nodeId = 1; nodeId <= 3; nodeId++) {
-            apply(new MetadataCommand.RegisterNode(
-                    nodeId,
-                    new UUID(0, nodeId),
-                    new NodeAddress("127.0.0.1", 9400 + nodeId),
-                    new NodeAddress("127.0.0.1", 9500 + nodeId)));
+            apply(Commands.registerNode(
+                    new RegisteredNode(
+                            nodeId,
+                            new UUID(0, nodeId),
+                            new NodeAddress("127.0.0.1", 9400 + nodeId),
+                            new NodeAddress("127.0.0.1", 9500 + nodeId),
+                            0,
+                            ""),
+                    Format.NEWEST_LEVEL));
         }
         gate.open();
     }
 
     /** Creates a topic whose partitions this node leads. */
     public RegisteredTopic topic(String name, int count) {
-        apply(new MetadataCommand.CreateTopic(
-                PartitionId.toTopicId(UUID.nameUUIDFromBytes(name.getBytes(UTF_8))), name, count, 3, Map.of(), 0));
+        apply(Commands.createTopic(
+                PartitionId.toTopicId(UUID.nameUUIDFromBytes(name.getBytes(UTF_8))),
+                name,
+                count,
+                3,
+                Map.of(),
+                0,
+                List.of()));
         RegisteredTopic topic = images.latest().topic(name).orElseThrow();
         for (int partition = 0; partition < count; partition++) {
             host(topic.partitionId(partition));
@@ -99,7 +112,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
         return partitions.computeIfAbsent(id, MemoryPartition::new);
     }
 
-    MetadataReply apply(MetadataCommand command) {
+    MetadataReply apply(Command command) {
         return MetadataCodec.decodeReply(
                 machine.apply(new EntryPosition(1, ++index), MetadataCodec.encodeCommand(command, 1)));
     }
@@ -135,7 +148,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     }
 
     @Override
-    public CompletableFuture<MetadataReply> propose(MetadataCommand command) {
+    public CompletableFuture<MetadataReply> propose(Command command) {
         proposed.add(command);
         return failure.<CompletableFuture<MetadataReply>>map(why -> CompletableFuture.failedFuture(why.get()))
                 .orElseGet(() -> CompletableFuture.completedFuture(apply(command)));

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.runtime.Answer;
 import io.raftlog.format.Format;
-import io.raftlog.metadata.MetadataCommand;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;
@@ -58,7 +58,7 @@ class ProduceHandlerTest {
     @Test
     void theTopicsOwnLimitHolds() {
         node.apply(
-                new MetadataCommand.AlterTopic(orders.id(), Map.of("max.message.bytes", "2048"), Set.of(), 0, false));
+                Commands.alterTopic(orders.id(), Map.of("max.message.bytes", "2048"), Set.of(), 0, false, List.of()));
 
         Refusal refusal = MemoryNode.refusal(handle(orders.partitionId(0), MemoryNode.batch(4096)));
 
@@ -69,8 +69,8 @@ class ProduceHandlerTest {
 
     @Test
     void aTopicWithLogAppendTimeGivesItsRecordsTheTimeOfTheirAppend() {
-        node.apply(new MetadataCommand.AlterTopic(
-                orders.id(), Map.of("message.timestamp.type", "LogAppendTime"), Set.of(), 0, false));
+        node.apply(Commands.alterTopic(
+                orders.id(), Map.of("message.timestamp.type", "LogAppendTime"), Set.of(), 0, false, List.of()));
 
         AppendResult.Appended appended =
                 MemoryNode.given(handle(orders.partitionId(0), dated(CompressionCodec.GZIP, 0, Long.MAX_VALUE)));
@@ -84,15 +84,15 @@ class ProduceHandlerTest {
 
     @Test
     void copiesKeepTheirTimestampsAndTakeTheOffsetsThatTheyHad() {
-        node.apply(new MetadataCommand.AlterTopic(
-                orders.id(), Map.of("message.timestamp.type", "LogAppendTime"), Set.of(), 0, false));
+        node.apply(Commands.alterTopic(
+                orders.id(), Map.of("message.timestamp.type", "LogAppendTime"), Set.of(), 0, false, List.of()));
         ByteBuffer gap = EmptyBatch.spanning(0, 1_000_000, 0);
         // An older node would take it for damaged.
         assertThat(handler.copy(orders.partitionId(0), List.of(gap)).join())
                 .isInstanceOfSatisfying(
                         Answer.Refused.class,
                         refused -> assertThat(refused.refusal().code()).isEqualTo(ErrorCode.LEVEL_TOO_LOW));
-        node.apply(new MetadataCommand.RaiseLevel(
+        node.apply(Commands.raiseLevel(
                 Format.NEWEST_LEVEL, node.images.latest().nodes().keySet()));
 
         var answer = handler.copy(orders.partitionId(0), List.of(gap, dated(CompressionCodec.GZIP, 0, 1)))
@@ -132,8 +132,13 @@ class ProduceHandlerTest {
         assertThat(refusal.message()).contains("\"orders\"", "2026-01-01T01:00:00.001Z", "3600000 ms after");
         assertThat(refusal.hint()).contains("topic alter orders --set message.timestamp.after.max.ms=");
         assertThat(node.inFlight.taken()).isZero();
-        node.apply(new MetadataCommand.AlterTopic(
-                orders.id(), Map.of("message.timestamp.after.max.ms", "" + Long.MAX_VALUE), Set.of(), 0, false));
+        node.apply(Commands.alterTopic(
+                orders.id(),
+                Map.of("message.timestamp.after.max.ms", "" + Long.MAX_VALUE),
+                Set.of(),
+                0,
+                false,
+                List.of()));
         assertThat(MemoryNode.given(handle(orders.partitionId(0), dated(CompressionCodec.NONE, Long.MAX_VALUE))))
                 .isNotNull();
     }
@@ -143,8 +148,8 @@ class ProduceHandlerTest {
         long now = node.now.toEpochMilli();
         assertThat(MemoryNode.given(handle(orders.partitionId(0), dated(CompressionCodec.NONE, 0))))
                 .isNotNull();
-        node.apply(new MetadataCommand.AlterTopic(
-                orders.id(), Map.of("message.timestamp.before.max.ms", "1000"), Set.of(), 0, false));
+        node.apply(Commands.alterTopic(
+                orders.id(), Map.of("message.timestamp.before.max.ms", "1000"), Set.of(), 0, false, List.of()));
 
         for (CompressionCodec codec : CompressionCodec.values()) {
             assertThat(MemoryNode.given(handle(orders.partitionId(0), dated(codec, now, now - 1000, -1))))
@@ -167,8 +172,8 @@ class ProduceHandlerTest {
     void aRecordWithoutAKeyIsRefusedWhereTheTopicIsCompacted() {
         ByteBuffer withoutKey = MemoryNode.batch(100);
         assertThat(MemoryNode.given(handle(orders.partitionId(0), withoutKey))).isNotNull();
-        node.apply(new MetadataCommand.AlterTopic(
-                orders.id(), Map.of("cleanup.policy", "compact,delete"), Set.of(), 0, false));
+        node.apply(Commands.alterTopic(
+                orders.id(), Map.of("cleanup.policy", "compact,delete"), Set.of(), 0, false, List.of()));
 
         Refusal refusal = MemoryNode.refusal(handle(orders.partitionId(0), withoutKey));
 
@@ -425,7 +430,7 @@ class ProduceHandlerTest {
                 .contains("0 to 1")
                 .contains("2");
         assertThat(topic.code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC);
-        assertThat(node.proposed).containsOnly(new MetadataCommand.Barrier()).hasSize(2);
+        assertThat(node.proposed).containsOnly(Commands.barrier()).hasSize(2);
     }
 
     @Test

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.broker.api.AlterTopicHandler.TopicChange;
 import io.raftlog.broker.api.CreateTopicHandler.NewTopic;
 import io.raftlog.broker.runtime.Answer;
-import io.raftlog.metadata.MetadataCommand;
+import io.raftlog.metadata.Commands;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -62,7 +62,7 @@ class TopicHandlersTest {
 
         assertThat(described.topic().partitions()).hasSize(6);
         assertThat(node.images.latest().topics()).isEmpty();
-        assertThat(node.proposed).containsOnly(new MetadataCommand.Barrier());
+        assertThat(node.proposed).containsOnly(Commands.barrier());
     }
 
     @Test

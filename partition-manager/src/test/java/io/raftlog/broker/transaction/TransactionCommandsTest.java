@@ -3,11 +3,12 @@ package io.raftlog.broker.transaction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.cluster.MetadataGroup;
-import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataReply;
-import io.raftlog.metadata.transaction.TransactionCommand;
+import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.metadata.transaction.TransactionReply;
 import io.raftlog.metadata.transaction.TransactionReply.Begun;
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.protocol.ErrorCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -23,15 +24,15 @@ class TransactionCommandsTest {
 
     /** Answers when it is told to. */
     private static final class SlowGroup implements MetadataGroup {
-        private record Proposal(List<TransactionCommand> changes, CompletableFuture<MetadataReply> reply) {}
+        private record Proposal(List<TransactionChange> changes, CompletableFuture<MetadataReply> reply) {}
 
         private final Deque<Proposal> proposals = new ArrayDeque<>();
 
         @Override
-        public CompletableFuture<MetadataReply> propose(MetadataCommand command) {
+        public CompletableFuture<MetadataReply> propose(Command command) {
             var reply = new CompletableFuture<MetadataReply>();
-            if (command instanceof MetadataCommand.ChangeTransactions some) {
-                proposals.add(new Proposal(some.changes(), reply));
+            if (command.hasChangeTransactions()) {
+                proposals.add(new Proposal(command.getChangeTransactions().getChangesList(), reply));
             }
             return reply;
         }
@@ -47,7 +48,7 @@ class TransactionCommandsTest {
             next.reply()
                     .complete(new MetadataReply.Transactions(next.changes().stream()
                             .map(change -> (TransactionReply)
-                                    new Begun(((TransactionCommand.Begin) change).newProducerId(), (short) 0))
+                                    new Begun(change.getBegin().getNewProducerId(), (short) 0))
                             .toList()));
             return next.changes().size();
         }
@@ -104,8 +105,8 @@ class TransactionCommandsTest {
         return commands.send(command(producerId));
     }
 
-    private static TransactionCommand command(int producerId) {
-        return new TransactionCommand.Begin("tx" + producerId, 1_000, producerId, -1, (short) -1, 0);
+    private static TransactionChange command(int producerId) {
+        return TransactionChanges.begin("tx" + producerId, 1_000, producerId, -1, (short) -1, 0);
     }
 
     private static boolean isUnavailable(TransactionReply reply) {

@@ -4,12 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.config.TransactionLimits;
 import io.raftlog.metadata.transaction.Transaction.Phase;
-import io.raftlog.metadata.transaction.TransactionCommand;
-import io.raftlog.metadata.transaction.TransactionCommand.Begin;
-import io.raftlog.metadata.transaction.TransactionCommand.Decide;
-import io.raftlog.metadata.transaction.TransactionCommand.Enlist;
+import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.metadata.transaction.TransactionReply;
 import io.raftlog.metadata.transaction.Transactions;
+import io.raftlog.metadata.v1.TransactionChange;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -64,8 +62,8 @@ class TransactionExpirationTest {
         nowMs += 60_000;
         nowNanos += Duration.ofMinutes(1).toNanos();
 
-        List<TransactionCommand> due = expiration.due(transactions);
-        apply(new Begin("busy", TIMEOUT_MS, ++producers, -1, (short) -1, nowMs));
+        List<TransactionChange> due = expiration.due(transactions);
+        apply(TransactionChanges.begin("busy", TIMEOUT_MS, ++producers, -1, (short) -1, nowMs));
         due.forEach(this::apply);
 
         assertThat(transactions.find("idle")).isEmpty();
@@ -75,7 +73,7 @@ class TransactionExpirationTest {
     @Test
     void aStoppedJobCanRepeatItsLastCommitsHoweverManyIdsOthersUse() {
         open("job-2-0-0");
-        Decide last = commit("job-1-0-0");
+        TransactionChange last = commit("job-1-0-0");
         for (int checkpoint = 1; checkpoint < 200; checkpoint++) {
             last = commit("job-1-0-" + checkpoint);
         }
@@ -93,13 +91,13 @@ class TransactionExpirationTest {
     }
 
     private void open(String id) {
-        apply(new Begin(id, TIMEOUT_MS, ++producers, -1, (short) -1, nowMs));
-        apply(new Enlist(id, producers, (short) 0, Set.of(), false, nowMs));
+        apply(TransactionChanges.begin(id, TIMEOUT_MS, ++producers, -1, (short) -1, nowMs));
+        apply(TransactionChanges.enlist(id, producers, (short) 0, Set.of(), false, nowMs));
     }
 
-    private Decide commit(String id) {
+    private TransactionChange commit(String id) {
         open(id);
-        var commit = new Decide(id, producers, (short) 0, true, nowMs);
+        var commit = TransactionChanges.decide(id, producers, (short) 0, true, nowMs);
         apply(commit);
         return commit;
     }
@@ -110,7 +108,7 @@ class TransactionExpirationTest {
         expiration.due(transactions).forEach(this::apply);
     }
 
-    private TransactionReply apply(TransactionCommand command) {
+    private TransactionReply apply(TransactionChange command) {
         return transactions.apply(command, partition -> true);
     }
 

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.MemoryGroupLog;
-import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataReply;
-import io.raftlog.metadata.transaction.TransactionCommand;
+import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.metadata.transaction.TransactionReply;
 import io.raftlog.metadata.transaction.TransactionReply.Begun;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -40,11 +40,12 @@ class TransactionGateTest {
 
     private final class Group implements MetadataGroup {
         @Override
-        public CompletableFuture<MetadataReply> propose(MetadataCommand command) {
+        public CompletableFuture<MetadataReply> propose(Command command) {
             return CompletableFuture.completedFuture(
-                    command instanceof MetadataCommand.ChangeTransactions some
-                            ? new MetadataReply.Transactions(
-                                    some.changes().stream().map(log::apply).toList())
+                    command.hasChangeTransactions()
+                            ? new MetadataReply.Transactions(command.getChangeTransactions().getChangesList().stream()
+                                    .map(log::apply)
+                                    .toList())
                             : new MetadataReply.Done(0));
         }
 
@@ -89,7 +90,7 @@ class TransactionGateTest {
         gate.enlist("tx", next.producerId(), next.epoch(), Set.of(partition));
         assertThat(letIn).isEmpty();
 
-        log.apply(new TransactionCommand.Finished("tx", 1, Set.of(partition), false));
+        log.apply(TransactionChanges.finished("tx", 1, Set.of(partition), false));
         assertThat(letIn).containsExactly(0, 1, 2);
     }
 
@@ -97,15 +98,14 @@ class TransactionGateTest {
     @Test
     void partitionsAreAddedWhenTheTransactionBeforeHasEnded() {
         enlist(partition);
-        log.apply(new TransactionCommand.Decide("tx", producer.producerId(), producer.epoch(), true, 0));
+        log.apply(TransactionChanges.decide("tx", producer.producerId(), producer.epoch(), true, 0));
 
         var added = gate.enlist(
-                new TransactionCommand.Enlist(
-                        "tx", producer.producerId(), producer.epoch(), Set.of(partition), false, 0),
+                TransactionChanges.enlist("tx", producer.producerId(), producer.epoch(), Set.of(partition), false, 0),
                 1);
         assertThat(added).isNotDone();
 
-        log.apply(new TransactionCommand.Finished("tx", 1, Set.of(partition), false));
+        log.apply(TransactionChanges.finished("tx", 1, Set.of(partition), false));
         assertThat(added).isCompletedWithValue(new TransactionReply.Done());
     }
 
@@ -188,7 +188,7 @@ class TransactionGateTest {
     }
 
     private void fence() {
-        log.apply(new TransactionCommand.Begin("tx", 1_000, 8, -1, (short) -1, 0));
+        log.apply(TransactionChanges.begin("tx", 1_000, 8, -1, (short) -1, 0));
     }
 
     private List<Integer> write(short epoch, int batches) {
@@ -201,16 +201,14 @@ class TransactionGateTest {
     }
 
     private Begun begin() {
-        return (Begun) log.apply(new TransactionCommand.Begin("tx", 1_000, 7, -1, (short) -1, 0));
+        return (Begun) log.apply(TransactionChanges.begin("tx", 1_000, 7, -1, (short) -1, 0));
     }
 
     private void enlist(PartitionId written) {
-        log.apply(new TransactionCommand.Enlist(
-                "tx", producer.producerId(), producer.epoch(), Set.of(written), false, 0));
+        log.apply(TransactionChanges.enlist("tx", producer.producerId(), producer.epoch(), Set.of(written), false, 0));
     }
 
     private Begun next() {
-        return (Begun)
-                log.apply(new TransactionCommand.End("tx", producer.producerId(), producer.epoch(), true, -1, 0));
+        return (Begun) log.apply(TransactionChanges.end("tx", producer.producerId(), producer.epoch(), true, -1, 0));
     }
 }

@@ -6,10 +6,10 @@ import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.api.MemoryPartition;
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.metadata.MemoryGroupLog;
-import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataReply;
 import io.raftlog.metadata.transaction.Transaction.Phase;
-import io.raftlog.metadata.transaction.TransactionCommand;
+import io.raftlog.metadata.transaction.TransactionChanges;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.TransactionEnd;
 import java.time.InstantSource;
@@ -30,9 +30,9 @@ class TransactionMarkersTest {
         MemoryPartition led = node.host(first);
         MemoryPartition follower = node.host(second);
         follower.leaderId = OTHER_NODE;
-        log.apply(new TransactionCommand.Begin("tx", 1_000, 7, -1, (short) -1, 0));
-        log.apply(new TransactionCommand.Enlist("tx", 7, (short) 0, Set.of(first, second), false, 0));
-        log.apply(new TransactionCommand.Decide("tx", 7, (short) 0, true, 0));
+        log.apply(TransactionChanges.begin("tx", 1_000, 7, -1, (short) -1, 0));
+        log.apply(TransactionChanges.enlist("tx", 7, (short) 0, Set.of(first, second), false, 0));
+        log.apply(TransactionChanges.decide("tx", 7, (short) 0, true, 0));
         var markers = new TransactionMarkers(
                 log.images,
                 node,
@@ -57,11 +57,12 @@ class TransactionMarkersTest {
 
     private final class AppliedAtOnce implements MetadataGroup {
         @Override
-        public CompletableFuture<MetadataReply> propose(MetadataCommand command) {
+        public CompletableFuture<MetadataReply> propose(Command command) {
             return CompletableFuture.completedFuture(
-                    command instanceof MetadataCommand.ChangeTransactions some
-                            ? new MetadataReply.Transactions(
-                                    some.changes().stream().map(log::apply).toList())
+                    command.hasChangeTransactions()
+                            ? new MetadataReply.Transactions(command.getChangeTransactions().getChangesList().stream()
+                                    .map(log::apply)
+                                    .toList())
                             : new MetadataReply.Done(0));
         }
 

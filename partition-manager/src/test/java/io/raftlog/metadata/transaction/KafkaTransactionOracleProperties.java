@@ -2,12 +2,11 @@ package io.raftlog.metadata.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.metadata.transaction.TransactionCommand.Begin;
-import io.raftlog.metadata.transaction.TransactionCommand.Decide;
-import io.raftlog.metadata.transaction.TransactionCommand.End;
-import io.raftlog.metadata.transaction.TransactionCommand.Enlist;
-import io.raftlog.metadata.transaction.TransactionCommand.Finished;
-import io.raftlog.metadata.transaction.TransactionCommand.TimeOut;
+import io.raftlog.metadata.v1.BeginTransactions;
+import io.raftlog.metadata.v1.DecideTransaction;
+import io.raftlog.metadata.v1.EndTransaction;
+import io.raftlog.metadata.v1.EnlistPartitions;
+import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.model.PartitionId;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +40,7 @@ class KafkaTransactionOracleProperties {
         List<TransactionReply.Begun> known = new ArrayList<>(List.of(new TransactionReply.Begun(0, first)));
 
         for (int i = 1; i < 60; i++) {
-            TransactionCommand command = command(random, second, i * 10L, 100 + i, ours, known);
+            TransactionChange command = command(random, second, i * 10L, 100 + i, ours, known);
             TransactionReply reply = ours.apply(command, partition -> true);
             Object expected = kafka.apply(command);
 
@@ -55,7 +54,7 @@ class KafkaTransactionOracleProperties {
         }
     }
 
-    private static TransactionCommand command(
+    private static TransactionChange command(
             Random random,
             boolean second,
             long nowMs,
@@ -68,9 +67,10 @@ class KafkaTransactionOracleProperties {
         Transaction now = ours.find("t").orElseThrow();
         PartitionId partition = new PartitionId(TOPIC, random.nextInt(3));
         // Before its time, it is a late copy for the transaction before.
-        var timeOut = new TimeOut("t", now.number() - (nowMs - now.startedAtMs() > TIMEOUT_MS ? 0 : 1), nowMs);
+        var timeOut =
+                TransactionChanges.timeOut("t", now.number() - (nowMs - now.startedAtMs() > TIMEOUT_MS ? 0 : 1), nowMs);
         return switch (random.nextInt(9)) {
-            case 0 -> new Begin("t", TIMEOUT_MS, newId, -1, (short) -1, nowMs);
+            case 0 -> TransactionChanges.begin("t", TIMEOUT_MS, newId, -1, (short) -1, nowMs);
             // While a transaction is open or ending, we refuse a fenced producer at once. Kafka has it ask again, and
             // aborts its successor's transaction. Kafka fails if the epochs were used up by a timeout.
             case 1 ->
@@ -78,13 +78,18 @@ class KafkaTransactionOracleProperties {
                                 || now.phase() == Transaction.Phase.ONGOING
                                 || (now.epoch() == Short.MAX_VALUE && now.previousEpoch() != -1)
                         ? timeOut
-                        : new Begin("t", TIMEOUT_MS, newId, producer.producerId(), producer.epoch(), nowMs);
-            case 2, 3, 4 -> new Enlist("t", producer.producerId(), producer.epoch(), Set.of(partition), false, nowMs);
+                        : TransactionChanges.begin(
+                                "t", TIMEOUT_MS, newId, producer.producerId(), producer.epoch(), nowMs);
+            case 2, 3, 4 ->
+                TransactionChanges.enlist(
+                        "t", producer.producerId(), producer.epoch(), Set.of(partition), false, nowMs);
             case 5, 6 ->
                 second
-                        ? new End("t", producer.producerId(), producer.epoch(), random.nextBoolean(), -1, nowMs)
-                        : new Decide("t", producer.producerId(), producer.epoch(), random.nextBoolean(), nowMs);
-            case 7 -> new Finished("t", now.number(), Set.of(partition), false);
+                        ? TransactionChanges.end(
+                                "t", producer.producerId(), producer.epoch(), random.nextBoolean(), -1, nowMs)
+                        : TransactionChanges.decide(
+                                "t", producer.producerId(), producer.epoch(), random.nextBoolean(), nowMs);
+            case 7 -> TransactionChanges.finished("t", now.number(), Set.of(partition), false);
             default -> timeOut;
         };
     }
@@ -136,32 +141,36 @@ class KafkaTransactionOracleProperties {
                     TransactionVersion.TV_0);
         }
 
-        Object apply(TransactionCommand command) {
-            if (command instanceof Begin begin) {
-                return begin(begin);
-            } else if (command instanceof Enlist enlist) {
-                return enlist(enlist);
-            } else if (command instanceof Decide decide) {
-                return decide(decide);
-            } else if (command instanceof End end) {
-                return end(end);
-            } else if (command instanceof Finished finished) {
-                finished.partitions().forEach(partition -> finish(new TopicPartition("x", partition.partition())));
-                return "done";
-            }
-            long nowMs = ((TimeOut) command).nowMs();
+        Object apply(TransactionChange command) {
+            return switch (command.getChangeCase()) {
+                case BEGIN -> begin(command.getBegin());
+                case ENLIST -> enlist(command.getEnlist());
+                case DECIDE -> decide(command.getDecide());
+                case END -> end(command.getEnd());
+                case FINISHED -> {
+                    command.getFinished()
+                            .getPartitionsList()
+                            .forEach(partition -> finish(new TopicPartition("x", partition.getPartition())));
+                    yield "done";
+                }
+                case TIME_OUT -> timeOut(command.getTimeOut().getNowMs());
+                case FORGET, CHANGE_NOT_SET -> throw new AssertionError(command);
+            };
+        }
+
+        private Object timeOut(long nowMs) {
             if (state.state() == TransactionState.ONGOING && nowMs - state.txnStartTimestamp() > TIMEOUT_MS) {
                 end(TransactionState.PREPARE_ABORT, TransactionVersion.TV_2, nowMs);
             }
             return "done";
         }
 
-        private Object begin(Begin begin) {
-            boolean asks = begin.producerId() >= 0;
+        private Object begin(BeginTransactions begin) {
+            boolean asks = begin.getProducerId() >= 0;
             if (asks
-                    && begin.producerId() != state.producerId()
-                    && !(begin.producerId() == previousProducerId
-                            && TransactionMetadata.isEpochExhausted(begin.epoch()))) {
+                    && begin.getProducerId() != state.producerId()
+                    && !(begin.getProducerId() == previousProducerId
+                            && TransactionMetadata.isEpochExhausted((short) begin.getEpoch()))) {
                 return "fenced";
             }
             switch (state.state()) {
@@ -169,25 +178,25 @@ class KafkaTransactionOracleProperties {
                     return "concurrent";
                 }
                 case ONGOING -> {
-                    fence(begin.nowMs());
+                    fence(begin.getNowMs());
                     return "concurrent";
                 }
                 default -> {
-                    boolean rotates =
-                            state.isProducerEpochExhausted() && (!asks || begin.epoch() == state.producerEpoch());
+                    boolean rotates = state.isProducerEpochExhausted()
+                            && (!asks || (short) begin.getEpoch() == state.producerEpoch());
                     try {
                         state.completeTransitionTo(
                                 rotates
                                         ? rotation(begin, asks)
                                         : state.prepareIncrementProducerEpoch(
                                                 TIMEOUT_MS,
-                                                asks ? Optional.of(begin.epoch()) : Optional.empty(),
-                                                begin.nowMs()));
+                                                asks ? Optional.of((short) begin.getEpoch()) : Optional.empty(),
+                                                begin.getNowMs()));
                     } catch (ProducerFencedException e) {
                         return "fenced";
                     } catch (IllegalStateException e) {
                         // A fault of Kafka's: when the epochs are used up, it fails for all but the present producer.
-                        if (begin.epoch() != state.lastProducerEpoch()) {
+                        if ((short) begin.getEpoch() != state.lastProducerEpoch()) {
                             return "fenced";
                         }
                         state.state(TransactionState.EMPTY);
@@ -197,9 +206,9 @@ class KafkaTransactionOracleProperties {
             }
         }
 
-        private TxnTransitMetadata rotation(Begin begin, boolean asks) {
+        private TxnTransitMetadata rotation(BeginTransactions begin, boolean asks) {
             previousProducerId = state.producerId();
-            return state.prepareProducerIdRotation(begin.newProducerId(), TIMEOUT_MS, begin.nowMs(), asks);
+            return state.prepareProducerIdRotation(begin.getNewProducerId(), TIMEOUT_MS, begin.getNowMs(), asks);
         }
 
         private void fence(long nowMs) {
@@ -222,35 +231,35 @@ class KafkaTransactionOracleProperties {
             return producerId != state.producerId() ? "unknown" : epoch != state.producerEpoch() ? "fenced" : null;
         }
 
-        private Object enlist(Enlist enlist) {
-            Object refusal = refusal(enlist.producerId(), enlist.epoch());
+        private Object enlist(EnlistPartitions enlist) {
+            Object refusal = refusal(enlist.getProducerId(), (short) enlist.getEpoch());
             if (refusal != null) {
                 return refusal;
             }
             if (state.state() == TransactionState.PREPARE_COMMIT || state.state() == TransactionState.PREPARE_ABORT) {
                 return "concurrent";
             }
-            TopicPartition added = new TopicPartition(
-                    "x", enlist.partitions().iterator().next().partition());
+            TopicPartition added =
+                    new TopicPartition("x", enlist.getPartitions(0).getPartition());
             state.completeTransitionTo(
-                    state.prepareAddPartitions(Set.of(added), enlist.nowMs(), TransactionVersion.TV_0));
+                    state.prepareAddPartitions(Set.of(added), enlist.getNowMs(), TransactionVersion.TV_0));
             return "done";
         }
 
-        private Object decide(Decide decide) {
-            Object refusal = refusal(decide.producerId(), decide.epoch());
+        private Object decide(DecideTransaction decide) {
+            Object refusal = refusal(decide.getProducerId(), (short) decide.getEpoch());
             if (refusal != null) {
                 return refusal;
             }
             return switch (state.state()) {
                 case ONGOING -> {
-                    end(decision(decide.commit()), TransactionVersion.TV_0, decide.nowMs());
+                    end(decision(decide.getCommit()), TransactionVersion.TV_0, decide.getNowMs());
                     yield "done";
                 }
-                case COMPLETE_COMMIT -> decide.commit() ? "done" : "invalid";
-                case COMPLETE_ABORT -> decide.commit() ? "invalid" : "done";
-                case PREPARE_COMMIT -> decide.commit() ? "concurrent" : "invalid";
-                case PREPARE_ABORT -> decide.commit() ? "invalid" : "concurrent";
+                case COMPLETE_COMMIT -> decide.getCommit() ? "done" : "invalid";
+                case COMPLETE_ABORT -> decide.getCommit() ? "invalid" : "done";
+                case PREPARE_COMMIT -> decide.getCommit() ? "concurrent" : "invalid";
+                case PREPARE_ABORT -> decide.getCommit() ? "invalid" : "concurrent";
                 default -> "invalid";
             };
         }
@@ -264,11 +273,11 @@ class KafkaTransactionOracleProperties {
          * lets it abort, and go on until its successor has asked again. One whose transaction has timed out is told that
          * it is fenced when it commits, as in Kafka since KAFKA-20785.
          */
-        private Object end(End end) {
-            boolean again = end.epoch() + 1 == state.producerEpoch() && end.epoch() == state.lastProducerEpoch();
-            if (end.producerId() != state.producerId()) {
+        private Object end(EndTransaction end) {
+            boolean again = end.getEpoch() + 1 == state.producerEpoch() && end.getEpoch() == state.lastProducerEpoch();
+            if (end.getProducerId() != state.producerId()) {
                 return "unknown";
-            } else if (!again && end.epoch() != state.producerEpoch()) {
+            } else if (!again && end.getEpoch() != state.producerEpoch()) {
                 return "fenced";
             }
             switch (state.state()) {
@@ -276,17 +285,17 @@ class KafkaTransactionOracleProperties {
                     return "concurrent";
                 }
                 case COMPLETE_COMMIT -> {
-                    if (again != end.commit()) {
+                    if (again != end.getCommit()) {
                         return "invalid";
                     }
                 }
                 case COMPLETE_ABORT -> {
-                    if (end.commit()) {
+                    if (end.getCommit()) {
                         return again ? "fenced" : "invalid";
                     }
                 }
                 case EMPTY -> {
-                    if (again || end.commit()) {
+                    if (again || end.getCommit()) {
                         return again ? "fenced" : "invalid";
                     }
                 }
@@ -297,7 +306,7 @@ class KafkaTransactionOracleProperties {
                 }
             }
             if (!again) {
-                end(decision(end.commit()), TransactionVersion.TV_2, end.nowMs());
+                end(decision(end.getCommit()), TransactionVersion.TV_2, end.getNowMs());
             }
             return state.producerId() + "/" + state.producerEpoch();
         }

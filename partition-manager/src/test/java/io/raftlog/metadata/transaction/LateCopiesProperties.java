@@ -2,13 +2,8 @@ package io.raftlog.metadata.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.metadata.transaction.TransactionCommand.Begin;
-import io.raftlog.metadata.transaction.TransactionCommand.Decide;
-import io.raftlog.metadata.transaction.TransactionCommand.End;
-import io.raftlog.metadata.transaction.TransactionCommand.Enlist;
-import io.raftlog.metadata.transaction.TransactionCommand.Finished;
-import io.raftlog.metadata.transaction.TransactionCommand.TimeOut;
 import io.raftlog.metadata.transaction.TransactionReply.Begun;
+import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.model.PartitionId;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -42,8 +37,8 @@ class LateCopiesProperties {
         private final Random random;
         private final boolean member;
         private final Transactions transactions;
-        private final List<TransactionCommand> earlier = new ArrayList<>();
-        private final List<TransactionCommand> sent = new ArrayList<>();
+        private final List<TransactionChange> earlier = new ArrayList<>();
+        private final List<TransactionChange> sent = new ArrayList<>();
         private Begun producer;
         private long nowMs;
         private long lastProducerId;
@@ -58,19 +53,20 @@ class LateCopiesProperties {
 
         void transaction() {
             if (member) {
-                producer = (Begun) apply(new Begin("t", TIMEOUT_MS, ++lastProducerId, -1, (short) -1, nowMs));
+                producer = (Begun)
+                        apply(TransactionChanges.begin("t", TIMEOUT_MS, ++lastProducerId, -1, (short) -1, nowMs));
             }
             boolean commits = random.nextBoolean();
             for (int partition = commits ? 0 : random.nextInt(2); partition < 2; partition++) {
                 PartitionId written = new PartitionId(TOPIC, partition);
-                assertThat(send(new Enlist(
+                assertThat(send(TransactionChanges.enlist(
                                 "t", producer.producerId(), producer.epoch(), Set.of(written), false, nowMs)))
                         .isInstanceOf(TransactionReply.Done.class);
                 lateCopy();
             }
             if (!member && !commits && random.nextInt(3) == 0) {
                 nowMs += TIMEOUT_MS + 1;
-                send(new TimeOut("t", now().number(), nowMs));
+                send(TransactionChanges.timeOut("t", now().number(), nowMs));
             }
             TransactionReply next = end(commits);
             if (random.nextBoolean()) {
@@ -93,8 +89,9 @@ class LateCopiesProperties {
                 assertThat(++attempts).isLessThan(4);
                 reply = send(
                         member
-                                ? new Decide("t", producer.producerId(), producer.epoch(), commits, nowMs)
-                                : new End(
+                                ? TransactionChanges.decide(
+                                        "t", producer.producerId(), producer.epoch(), commits, nowMs)
+                                : TransactionChanges.end(
                                         "t",
                                         producer.producerId(),
                                         producer.epoch(),
@@ -102,7 +99,7 @@ class LateCopiesProperties {
                                         ++lastProducerId,
                                         nowMs));
                 Transaction now = now();
-                apply(new Finished("t", now.number(), now.partitions(), false));
+                apply(TransactionChanges.finished("t", now.number(), now.partitions(), false));
             } while (reply instanceof TransactionReply.Refused);
             return reply;
         }
@@ -119,12 +116,12 @@ class LateCopiesProperties {
             return transactions.find("t").orElseThrow();
         }
 
-        private TransactionReply send(TransactionCommand command) {
+        private TransactionReply send(TransactionChange command) {
             sent.add(command);
             return apply(command);
         }
 
-        private TransactionReply apply(TransactionCommand command) {
+        private TransactionReply apply(TransactionChange command) {
             return transactions.apply(command, partition -> true);
         }
     }

@@ -1,10 +1,11 @@
 package io.raftlog.broker.cluster.placement;
 
 import io.raftlog.broker.cluster.MetadataGroup;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataCodec;
-import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataReply;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.raft.RaftGroupStatus;
@@ -36,12 +37,12 @@ public record HostedMetadataGroup(
     }
 
     @Override
-    public CompletableFuture<MetadataReply> propose(MetadataCommand command) {
+    public CompletableFuture<MetadataReply> propose(Command command) {
         int level = images.get().level();
-        if (command.firstLevel() > level) {
+        if (Commands.minLevel(command) > level) {
             return CompletableFuture.completedFuture(new MetadataReply.Refused(new Refusal(
                     ErrorCode.LEVEL_TOO_LOW,
-                    "this needs cluster level " + command.firstLevel() + ", the cluster is at " + level,
+                    "this needs cluster level " + Commands.minLevel(command) + ", the cluster is at " + level,
                     "see which nodes to upgrade: raftlog cluster upgrade")));
         }
         return host.submit(groupId, members(), MetadataCodec.encodeCommand(command, level), timeout)

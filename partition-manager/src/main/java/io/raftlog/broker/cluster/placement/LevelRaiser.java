@@ -1,8 +1,8 @@
 package io.raftlog.broker.cluster.placement;
 
 import io.raftlog.broker.cluster.NodeLevels;
-import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.v1.Command;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -27,8 +27,8 @@ public final class LevelRaiser {
      *
      * @param leads whether this node leads the metadata group; the day starts again with each leader
      */
-    public Optional<MetadataCommand.RaiseLevel> look(MetadataImage image, boolean leads, long nowNanos) {
-        Optional<MetadataCommand.RaiseLevel> next = leads ? levels.next(image) : Optional.empty();
+    public Optional<Command> look(MetadataImage image, boolean leads, long nowNanos) {
+        Optional<Command> next = leads ? levels.next(image) : Optional.empty();
         if (next.isEmpty()) {
             possibleSinceNanos = Optional.empty();
             return next;

@@ -1,8 +1,8 @@
 package io.raftlog.broker.cluster.placement;
 
 import io.raftlog.broker.cluster.MetadataGroup;
-import io.raftlog.metadata.MembershipCommand;
 import io.raftlog.metadata.MetadataReply;
+import io.raftlog.metadata.v1.Command;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,12 +21,15 @@ public final class MembershipReports {
         this.group = group;
     }
 
-    public void report(MembershipCommand done) {
+    public void report(Command done) {
         group.propose(done).whenComplete((reply, failure) -> {
             if (reply instanceof MetadataReply.Refused refused) {
-                LOG.warn("the metadata group refuses {}: {}", done, refused.refusal());
+                LOG.warn(
+                        "the metadata group refuses {}: {}",
+                        done.getMembership().getChangeCase(),
+                        refused.refusal());
             } else if (failure != null) {
-                LOG.info("could not report {}: {}", done, failure.toString());
+                LOG.info("could not report {}: {}", done.getMembership().getChangeCase(), failure.toString());
             }
         });
     }

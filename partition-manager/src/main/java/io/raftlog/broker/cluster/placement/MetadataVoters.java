@@ -2,9 +2,10 @@ package io.raftlog.broker.cluster.placement;
 
 import io.raftlog.broker.cluster.leadership.RaftGroups;
 import io.raftlog.broker.cluster.leadership.TransferTargets;
-import io.raftlog.metadata.MembershipCommand;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredNode;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.raft.RaftGroupMembership;
 import io.raftlog.raft.RaftGroupStatus;
 import io.raftlog.raft.RaftMember;
@@ -37,7 +38,7 @@ public final class MetadataVoters {
     private final UUID group;
     private final Map<Integer, RaftMember> founders;
     private final RaftGroups groups;
-    private final Consumer<MembershipCommand> reports;
+    private final Consumer<Command> reports;
     private final Duration heardWithin;
     private final JoinReadiness joinReadiness;
     private Set<Integer> asked = Set.of();
@@ -48,7 +49,7 @@ public final class MetadataVoters {
             UUID group,
             List<RaftMember> founders,
             RaftGroups groups,
-            Consumer<MembershipCommand> reports,
+            Consumer<Command> reports,
             Duration heardWithin) {
         this.nodeId = nodeId;
         this.group = group;
@@ -73,7 +74,7 @@ public final class MetadataVoters {
         Set<Integer> lost = image.membership().lostMetadata().keySet();
         lost.stream()
                 .filter(id -> !voters.contains(id))
-                .forEach(id -> reports.accept(new MembershipCommand.MetadataReplicaRemoved(id)));
+                .forEach(id -> reports.accept(Commands.metadataReplicaRemoved(id)));
         Optional<Integer> leaving = voters.stream()
                 .filter(id -> lost.contains(id) || image.membership().removed().containsKey(id))
                 .sorted()

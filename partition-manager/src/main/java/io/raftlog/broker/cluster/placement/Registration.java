@@ -3,11 +3,12 @@ package io.raftlog.broker.cluster.placement;
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.format.Format;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.LatestMetadata;
-import io.raftlog.metadata.MembershipCommand;
-import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataReply;
+import io.raftlog.metadata.RegisteredNode;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.io.IOException;
@@ -31,7 +32,7 @@ public final class Registration {
     private static final Duration PAUSE = Duration.ofMillis(500);
     private static final Duration DONE = Duration.ofDays(1);
 
-    private final MetadataCommand.RegisterNode command;
+    private final RegisteredNode node;
     private final MetadataReplica replica;
     private final MetadataGroup group;
     private final LatestMetadata images;
@@ -42,12 +43,12 @@ public final class Registration {
 
     /** @param replica this node's replica of the metadata, opened here if it is not open */
     public Registration(
-            MetadataCommand.RegisterNode command,
+            RegisteredNode node,
             MetadataReplica replica,
             MetadataGroup group,
             LatestMetadata images,
             Duration timeout) {
-        this.command = command;
+        this.node = node;
         this.replica = replica;
         this.group = group;
         this.images = images;
@@ -63,14 +64,14 @@ public final class Registration {
     }
 
     public boolean isKnownTo(MetadataImage image) {
-        return image.node(command.nodeId()).isPresent();
+        return image.node(node.nodeId()).isPresent();
     }
 
     /** The error for a node that the cluster has removed. */
     public NodeStartException removed() {
         return new NodeStartException(
                 ErrorCode.WRONG_DATA_DIRECTORY,
-                "node " + command.nodeId() + " was removed from the cluster; what is in its data directory is void",
+                "node " + node.nodeId() + " was removed from the cluster; what is in its data directory is void",
                 "to have it join again, give it an empty data.dir");
     }
 
@@ -97,12 +98,12 @@ public final class Registration {
                 return DONE;
             }
             if (state == MetadataReplica.State.LOST) {
-                propose(new MembershipCommand.ReplaceMetadataReplica(command.nodeId(), command.directoryId()));
+                propose(Commands.replaceMetadataReplica(node.nodeId(), node.directoryId()));
                 replica.giveUp();
                 return Duration.ZERO;
             }
             raiseNewCluster();
-            MetadataReply reply = propose(command);
+            MetadataReply reply = propose(Commands.registerNode(node, Format.NEWEST_LEVEL));
             if (reply instanceof MetadataReply.Refused refused) {
                 refused(refused.refusal());
             } else if (reply instanceof MetadataReply.Done done) {
@@ -130,21 +131,20 @@ public final class Registration {
     private void raiseNewCluster() throws InterruptedException, ExecutionException, TimeoutException {
         // Asked first: to other clusters, the command may mean that they have to stop.
         boolean isNew = images.latest().version() == 0
-                && propose(new MetadataCommand.Barrier()) instanceof MetadataReply.Done done
+                && propose(Commands.barrier()) instanceof MetadataReply.Done done
                 && done.version() == 0;
         if (isNew) {
-            propose(new MetadataCommand.RaiseLevel(Format.NEWEST_LEVEL, Set.of()));
+            propose(Commands.raiseLevel(Format.NEWEST_LEVEL, Set.of()));
         }
     }
 
-    private MetadataReply propose(MetadataCommand asked)
-            throws InterruptedException, ExecutionException, TimeoutException {
+    private MetadataReply propose(Command asked) throws InterruptedException, ExecutionException, TimeoutException {
         return group.propose(asked).get(2 * timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private void catchUp(long version) throws InterruptedException, ExecutionException, TimeoutException {
         images.atLeast(version).get(timeout.toMillis(), TimeUnit.MILLISECONDS);
-        LOG.info("node {} is registered and knows the metadata up to version {}", command.nodeId(), version);
+        LOG.info("node {} is registered and knows the metadata up to version {}", node.nodeId(), version);
         outcome.complete(null);
     }
 

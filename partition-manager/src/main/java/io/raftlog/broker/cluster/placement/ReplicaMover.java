@@ -2,10 +2,11 @@ package io.raftlog.broker.cluster.placement;
 
 import io.raftlog.broker.cluster.leadership.RaftGroups;
 import io.raftlog.broker.cluster.leadership.TransferTargets;
-import io.raftlog.metadata.MembershipCommand;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.Reassignment;
 import io.raftlog.metadata.RegisteredNode;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.RaftGroupMembership;
 import io.raftlog.raft.RaftGroupStatus;
@@ -38,14 +39,14 @@ public final class ReplicaMover {
 
     private final int nodeId;
     private final RaftGroups groups;
-    private final Consumer<MembershipCommand> reports;
+    private final Consumer<Command> reports;
     private final Duration heardWithin;
     private final JoinReadiness joinReadiness;
     /** The last attempt for each group, so that a repeated one is logged once. */
     private final Map<UUID, String> tried = new HashMap<>();
 
     /** @param heardWithin a follower counts as alive if it answered within this time */
-    public ReplicaMover(int nodeId, RaftGroups groups, Consumer<MembershipCommand> reports, Duration heardWithin) {
+    public ReplicaMover(int nodeId, RaftGroups groups, Consumer<Command> reports, Duration heardWithin) {
         this.nodeId = nodeId;
         this.groups = groups;
         this.reports = reports;
@@ -75,7 +76,7 @@ public final class ReplicaMover {
             case REVERTING -> {
                 if (members.get().settled() && members.get().voters().equals(Set.copyOf(with(assigned, step)))) {
                     // It was cancelled too late.
-                    reports.accept(new MembershipCommand.StepDone(step.in(Reassignment.Phase.ADDING)));
+                    reports.accept(Commands.stepDone(step.in(Reassignment.Phase.ADDING)));
                 } else {
                     towards(assigned, step, status.get(), members.get(), image);
                 }
@@ -105,7 +106,7 @@ public final class ReplicaMover {
             return;
         }
         if (members.voters().equals(Set.copyOf(wanted))) {
-            reports.accept(new MembershipCommand.StepDone(step));
+            reports.accept(Commands.stepDone(step));
         } else if (wanted.contains(nodeId)) {
             if (majorityAlive(wanted, step, status)) {
                 change(group, wanted, members.voters(), step, image);

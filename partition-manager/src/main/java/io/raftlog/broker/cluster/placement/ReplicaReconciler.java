@@ -3,12 +3,13 @@ package io.raftlog.broker.cluster.placement;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
 import io.raftlog.broker.storage.LocalReplicas;
 import io.raftlog.broker.storage.NewReplicas;
-import io.raftlog.metadata.MembershipCommand;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.PartitionAssignment;
 import io.raftlog.metadata.Reassignment;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.GroupQuarantinedException;
 import io.raftlog.raft.RaftMember;
@@ -48,7 +49,7 @@ public final class ReplicaReconciler {
     private final RaftGroups groups;
     private final LocalReplicas replicas;
     private final NewReplicas newReplicas;
-    private final Consumer<MembershipCommand> reports;
+    private final Consumer<Command> reports;
     /** The last failure of each group, so that a repeated one is logged once. */
     private final Map<UUID, String> failing = new HashMap<>();
 
@@ -72,7 +73,7 @@ public final class ReplicaReconciler {
             RaftGroups groups,
             LocalReplicas replicas,
             NewReplicas newReplicas,
-            Consumer<MembershipCommand> reports) {
+            Consumer<Command> reports) {
         this.nodeId = nodeId;
         this.reports = reports;
         this.metadataGroup = metadataGroup;
@@ -156,7 +157,7 @@ public final class ReplicaReconciler {
         boolean othersHaveIt = members.size() > 1;
         // A reassignment in progress is finished first; it may move this replica elsewhere anyway.
         if (!whole && othersHaveIt && image.membership().reassignment(id).isEmpty()) {
-            reports.accept(new MembershipCommand.RebuildReplica(id, nodeId));
+            reports.accept(Commands.rebuildReplica(id, nodeId));
         }
     }
 
@@ -170,11 +171,10 @@ public final class ReplicaReconciler {
         switch (changing.phase()) {
             case ADDING -> {
                 if (!open(group, name, () -> groups.join(group, members))) {
-                    reports.accept(new MembershipCommand.RebuildReplica(changing.partition(), nodeId));
+                    reports.accept(Commands.rebuildReplica(changing.partition(), nodeId));
                 }
             }
-            case WIPING ->
-                delete(group, name + ", to be rebuilt", () -> reports.accept(new MembershipCommand.StepDone(changing)));
+            case WIPING -> delete(group, name + ", to be rebuilt", () -> reports.accept(Commands.stepDone(changing)));
             case QUEUED, REVERTING, REMOVING -> succeeded(group, name);
         }
     }
@@ -250,7 +250,7 @@ public final class ReplicaReconciler {
             }
         }
         if (!begun.isEmpty()) {
-            reports.accept(new MembershipCommand.ReplicasBegun(nodeId, begun));
+            reports.accept(Commands.replicasBegun(nodeId, begun));
         }
     }
 
@@ -259,7 +259,7 @@ public final class ReplicaReconciler {
         image.membership().departed().forEach((partition, nodeIds) -> {
             UUID group = partition.asUuid();
             if (nodeIds.contains(nodeId) && !kept.contains(group) && !failing.containsKey(group)) {
-                reports.accept(new MembershipCommand.ReplicaDeleted(partition, nodeId));
+                reports.accept(Commands.replicaDeleted(partition, nodeId));
             }
         });
     }

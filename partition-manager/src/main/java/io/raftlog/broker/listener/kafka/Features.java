@@ -1,6 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.metadata.MetadataCommand.ChangeTransactions;
+import io.raftlog.metadata.Commands;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -34,7 +34,7 @@ record Features(int clusterLevel) {
 
     private SortedMap<String, Short> finalized() {
         SortedMap<String, Short> levels = new TreeMap<>(SUPPORTED);
-        if (clusterLevel < ChangeTransactions.FIRST_LEVEL) {
+        if (clusterLevel < Commands.TRANSACTIONS_LEVEL) {
             levels.remove(TransactionVersion.FEATURE_NAME);
         }
         return levels;

@@ -1,8 +1,9 @@
 package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.group.hosted.GroupSettings;
-import io.raftlog.metadata.MetadataCommand.AlterGroupConfigs;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.v1.Command;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -71,7 +72,7 @@ final class GroupConfigResources implements ConfigResources {
     @Override
     public CompletableFuture<?> alter(String groupId, ConfigChange change, boolean validateOnly) {
         return backend.metadata().freshImage().thenApply(ApiResults::valueOf).thenCompose(image -> {
-            AlterGroupConfigs command = command(groupId, change, image);
+            Command command = command(groupId, change, image);
             return validateOnly
                     ? CompletableFuture.completedFuture(image)
                     : backend.metadata().change(command).thenApply(ApiResults::valueOf);
@@ -79,8 +80,8 @@ final class GroupConfigResources implements ConfigResources {
     }
 
     /** Names only the keys that the client changes, so that a concurrent change of others is kept. */
-    private AlterGroupConfigs command(String groupId, ConfigChange change, MetadataImage image) {
-        if (image.level() < AlterGroupConfigs.FIRST_LEVEL) {
+    private Command command(String groupId, ConfigChange change, MetadataImage image) {
+        if (image.level() < Commands.GROUP_CONFIGS_LEVEL) {
             throw new InvalidRequestException(
                     "groups have no settings at this cluster level (raftlog cluster upgrade)");
         }
@@ -97,7 +98,7 @@ final class GroupConfigResources implements ConfigResources {
                         .collect(Collectors.toSet()));
         Set<String> unset = new HashSet<>(before.keySet());
         unset.removeAll(after.keySet());
-        return new AlterGroupConfigs(groupId, set, unset, settings.maxGroups());
+        return Commands.alterGroupConfigs(groupId, set, unset, settings.maxGroups());
     }
 
     private static void requireName(String groupId) {

@@ -4,12 +4,9 @@ import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.transaction.TransactionHandlers;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Phase;
-import io.raftlog.metadata.transaction.TransactionCommand;
-import io.raftlog.metadata.transaction.TransactionCommand.Begin;
-import io.raftlog.metadata.transaction.TransactionCommand.Decide;
-import io.raftlog.metadata.transaction.TransactionCommand.End;
-import io.raftlog.metadata.transaction.TransactionCommand.Enlist;
+import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.metadata.transaction.TransactionReply;
+import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
@@ -136,7 +133,7 @@ final class TransactionRequests {
                 return CompletableFuture.completedFuture(
                         response.setProducerId(newId.value()).setProducerEpoch((short) 0));
             }
-            return send(new Begin(
+            return send(TransactionChanges.begin(
                             id,
                             request.transactionTimeoutMs(),
                             newId.value(),
@@ -188,7 +185,7 @@ final class TransactionRequests {
                                     ? Errors.OPERATION_NOT_ATTEMPTED
                                     : Errors.UNKNOWN_TOPIC_OR_PARTITION));
         }
-        return enlist(new Enlist(
+        return enlist(TransactionChanges.enlist(
                         asked.v3AndBelowTransactionalId(),
                         asked.v3AndBelowProducerId(),
                         asked.v3AndBelowProducerEpoch(),
@@ -203,7 +200,7 @@ final class TransactionRequests {
 
     private CompletableFuture<AddOffsetsToTxnResponseData> addOffsets(
             AddOffsetsToTxnRequestData request, short version) {
-        return enlist(new Enlist(
+        return enlist(TransactionChanges.enlist(
                         request.transactionalId(),
                         request.producerId(),
                         request.producerEpoch(),
@@ -262,7 +259,7 @@ final class TransactionRequests {
 
     private CompletableFuture<EndTxnResponseData> end(EndTxnRequestData request, short version) {
         return (version < END_GIVES_EPOCH
-                        ? send(new Decide(
+                        ? send(TransactionChanges.decide(
                                 request.transactionalId(),
                                 request.producerId(),
                                 request.producerEpoch(),
@@ -293,7 +290,8 @@ final class TransactionRequests {
                 .thenCompose(answer -> answer instanceof Answer.Given<Long> newId
                         ? transactions
                                 .commands()
-                                .send(new End(id, producerId, epoch, commit, newId.value(), clock.millis()))
+                                .send(TransactionChanges.end(
+                                        id, producerId, epoch, commit, newId.value(), clock.millis()))
                         : CompletableFuture.completedFuture(
                                 new TransactionReply.Refused(((Answer.Refused<Long>) answer).refusal())));
     }
@@ -360,12 +358,12 @@ final class TransactionRequests {
                         new TransactionReply.Refused(((Answer.Refused<Long>) coordinator).refusal()));
     }
 
-    private CompletableFuture<TransactionReply> send(TransactionCommand command) {
-        return atCoordinator(command.id(), epoch -> transactions.commands().send(command, epoch));
+    private CompletableFuture<TransactionReply> send(TransactionChange command) {
+        return atCoordinator(command.getId(), epoch -> transactions.commands().send(command, epoch));
     }
 
-    private CompletableFuture<TransactionReply> enlist(Enlist enlist) {
-        return atCoordinator(enlist.id(), epoch -> transactions.gate().enlist(enlist, epoch));
+    private CompletableFuture<TransactionReply> enlist(TransactionChange enlist) {
+        return atCoordinator(enlist.getId(), epoch -> transactions.gate().enlist(enlist, epoch));
     }
 
     private static CompletableFuture<TransactionReply> emptyId() {

@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.MemoryMetadata;
 import io.raftlog.broker.cluster.NodeLevels;
-import io.raftlog.metadata.MetadataCommand.RaiseLevel;
+import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.v1.Command;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class LevelRaiserTest {
     private static final long DAY = LevelRaiser.AFTER.toNanos();
-    private static final RaiseLevel TO_2 = new RaiseLevel(2, Set.of(1, 2, 3));
+    private static final Command TO_2 = Commands.raiseLevel(2, Set.of(1, 2, 3));
 
     private final MemoryMetadata metadata = new MemoryMetadata(3);
     private final Map<Integer, Integer> newest = new HashMap<>(Map.of(1, 2, 2, 2, 3, 2));

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.cluster.leadership.MemoryGroups;
 import io.raftlog.broker.runtime.StatusNotice;
-import io.raftlog.metadata.MetadataCommand;
+import io.raftlog.format.Format;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataState;
+import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.RaftGroupMembership;
 import java.util.List;
@@ -42,8 +44,15 @@ class MetadataVoterStatusTest {
     }
 
     private void register() {
-        state.apply(new MetadataCommand.RegisterNode(
-                3, new UUID(0, 3), new NodeAddress("127.0.0.1", 9403), new NodeAddress("127.0.0.1", 9503)));
+        state.apply(Commands.registerNode(
+                new RegisteredNode(
+                        3,
+                        new UUID(0, 3),
+                        new NodeAddress("127.0.0.1", 9403),
+                        new NodeAddress("127.0.0.1", 9503),
+                        0,
+                        ""),
+                Format.NEWEST_LEVEL));
     }
 
     private void voters(Integer... nodes) {

@@ -8,8 +8,9 @@ import io.raftlog.broker.storage.LocalReplicas;
 import io.raftlog.broker.storage.NewReplicas;
 import io.raftlog.common.FileTree;
 import io.raftlog.log.disk.LocalDisk;
-import io.raftlog.metadata.MembershipCommand;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.Reassignment;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.RaftGroupStatus;
 import io.raftlog.raft.ReplicaHistory;
@@ -67,7 +68,7 @@ class NewReplicasProperties {
     private final class Node {
         final MemoryMetadata metadata = new MemoryMetadata(3);
         final MemoryGroups groups = new MemoryGroups();
-        final List<MembershipCommand> reports = new ArrayList<>();
+        final List<Command> reports = new ArrayList<>();
         final Set<UUID> wereOpen = new HashSet<>();
         final Path file = folder.resolve("new");
         final Random random;
@@ -143,7 +144,7 @@ class NewReplicasProperties {
 
         void leaderDoesItsPart(Reassignment step) {
             if (step.phase() != Reassignment.Phase.WIPING) {
-                metadata.apply(new MembershipCommand.StepDone(step));
+                metadata.apply(Commands.stepDone(step));
             }
         }
     }

@@ -8,10 +8,11 @@ import io.raftlog.broker.storage.LocalReplicas;
 import io.raftlog.broker.storage.NewReplicas;
 import io.raftlog.common.FileTree;
 import io.raftlog.log.disk.LocalDisk;
-import io.raftlog.metadata.MembershipCommand;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.Reassignment;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.RaftGroupStatus;
@@ -33,7 +34,7 @@ class ReplicaReconcilerTest {
     private final MemoryMetadata metadata = new MemoryMetadata(4);
     private final MemoryGroups groups = new MemoryGroups();
     private final Files files = new Files();
-    private final List<MembershipCommand> reports = new ArrayList<>();
+    private final List<Command> reports = new ArrayList<>();
 
     @TempDir
     private Path folder;
@@ -206,7 +207,7 @@ class ReplicaReconcilerTest {
 
         reconciler.reconcile(metadata.image());
         reconciler.reconcile(metadata.image());
-        assertThat(reports).hasSize(2).containsOnly(new MembershipCommand.RebuildReplica(broken, 1));
+        assertThat(reports).hasSize(2).containsOnly(Commands.rebuildReplica(broken, 1));
         metadata.apply(reports.get(0));
         reports.clear();
         reconciler.reconcile(metadata.image());
@@ -221,8 +222,8 @@ class ReplicaReconcilerTest {
         PartitionId broken = orders.partitionId(0);
         groups.quarantined.put(broken.asUuid(), "its log is short");
         files.onDisk.add(broken);
-        metadata.apply(new MembershipCommand.RebuildReplica(broken, 1));
-        metadata.apply(new MembershipCommand.StepDone(changing(broken)));
+        metadata.apply(Commands.rebuildReplica(broken, 1));
+        metadata.apply(Commands.stepDone(changing(broken)));
 
         reconciler.reconcile(metadata.image());
         assertThat(files.discarded).containsExactly(broken);
@@ -247,9 +248,9 @@ class ReplicaReconcilerTest {
     void aReplicaThatIsQuarantinedWhileItIsFilledIsFilledFromTheBeginning() {
         RegisteredTopic orders = metadata.create("orders", 1, 3);
         PartitionId broken = orders.partitionId(0);
-        metadata.apply(new MembershipCommand.RebuildReplica(broken, 1));
-        metadata.apply(new MembershipCommand.StepDone(changing(broken)));
-        metadata.apply(new MembershipCommand.StepDone(changing(broken)));
+        metadata.apply(Commands.rebuildReplica(broken, 1));
+        metadata.apply(Commands.stepDone(changing(broken)));
+        metadata.apply(Commands.stepDone(changing(broken)));
         groups.quarantined.put(broken.asUuid(), "its log is short");
 
         reconciler.reconcile(metadata.image());
@@ -268,14 +269,14 @@ class ReplicaReconcilerTest {
 
         groups.statuses.put(id.asUuid(), new RaftGroupStatus(1, 1, false, false, 0, 0, List.of()));
         reconciler.reconcile(metadata.image());
-        assertThat(reports).containsExactly(new MembershipCommand.ReplicasBegun(1, List.of(id)));
+        assertThat(reports).containsExactly(Commands.replicasBegun(1, List.of(id)));
         reports.forEach(metadata::apply);
         reports.clear();
         groups.members.clear();
         reconciler.reconcile(metadata.image());
 
         assertThat(groups.members).isEmpty();
-        assertThat(reports).containsExactly(new MembershipCommand.RebuildReplica(id, 1));
+        assertThat(reports).containsExactly(Commands.rebuildReplica(id, 1));
     }
 
     @Test
@@ -297,7 +298,7 @@ class ReplicaReconcilerTest {
     @Test
     void aNewReplicaThatCannotBeNotedIsNotOpenedAndTheOthersAre() throws Exception {
         UUID old = metadata.create("old", 1, 3).partitionId(0).asUuid();
-        metadata.apply(new MembershipCommand.ReplicasBegun(1, List.of(PartitionId.fromUuid(old))));
+        metadata.apply(Commands.replicasBegun(1, List.of(PartitionId.fromUuid(old))));
         metadata.create("orders", 4, 3);
         Path inTheWay = java.nio.file.Files.createDirectory(folder.resolve("new"));
 

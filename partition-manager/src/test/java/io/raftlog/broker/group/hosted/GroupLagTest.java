@@ -18,8 +18,8 @@ import io.raftlog.broker.group.GroupLagHandler.PartitionLag;
 import io.raftlog.broker.group.GroupOffsets.Commit;
 import io.raftlog.broker.group.LeaderQueries;
 import io.raftlog.broker.runtime.Answer;
-import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataReply;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
 import io.raftlog.protocol.ErrorCode;
@@ -125,7 +125,7 @@ class GroupLagTest {
     /** Nothing is changed in this test. */
     private static final class NoGroup implements MetadataGroup {
         @Override
-        public CompletableFuture<MetadataReply> propose(MetadataCommand command) {
+        public CompletableFuture<MetadataReply> propose(Command command) {
             throw new AssertionError(command);
         }
 

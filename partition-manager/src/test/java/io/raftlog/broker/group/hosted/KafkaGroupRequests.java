@@ -5,7 +5,7 @@ import static io.raftlog.broker.group.hosted.SimulatedGroups.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.metadata.RegisteredTopic;
-import io.raftlog.metadata.transaction.TransactionCommand;
+import io.raftlog.metadata.transaction.TransactionChanges;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;
@@ -58,13 +58,13 @@ abstract class KafkaGroupRequests {
 
     void beginTransaction(long producer) {
         if (groups.log.images.transactions().find("t" + producer).isEmpty()) {
-            groups.log.apply(new TransactionCommand.Begin("t" + producer, 60_000, producer, -1, (short) -1, 0));
+            groups.log.apply(TransactionChanges.begin("t" + producer, 60_000, producer, -1, (short) -1, 0));
         }
-        groups.log.apply(new TransactionCommand.Enlist("t" + producer, producer, (short) 0, Set.of(), true, 0));
+        groups.log.apply(TransactionChanges.enlist("t" + producer, producer, (short) 0, Set.of(), true, 0));
     }
 
     void end(long producer, boolean commits) {
-        groups.log.apply(new TransactionCommand.Decide("t" + producer, producer, (short) 0, commits, 0));
+        groups.log.apply(TransactionChanges.decide("t" + producer, producer, (short) 0, commits, 0));
         settled(groups.coordinator().endTransaction(producer, (short) 0, commits));
         long number = groups.log
                 .images
@@ -72,7 +72,7 @@ abstract class KafkaGroupRequests {
                 .find("t" + producer)
                 .orElseThrow()
                 .number();
-        groups.log.apply(new TransactionCommand.Finished("t" + producer, number, Set.of(), true));
+        groups.log.apply(TransactionChanges.finished("t" + producer, number, Set.of(), true));
     }
 
     Errors commitInTransaction(long producer, long offset) {

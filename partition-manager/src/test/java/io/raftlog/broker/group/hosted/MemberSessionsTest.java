@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.broker.group.ConsumerGroupInfo.Member;
 import io.raftlog.broker.group.GroupHeartbeats;
 import io.raftlog.broker.group.GroupHeartbeats.HeartbeatReply;
-import io.raftlog.metadata.MetadataCommand.AlterGroupConfigs;
+import io.raftlog.metadata.Commands;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -73,7 +73,7 @@ class MemberSessionsTest extends KafkaGroupRequests {
     }
 
     private void configure(Map<String, String> set, Set<String> unset) {
-        groups.log.apply(new AlterGroupConfigs(GROUP, set, unset, 1));
+        groups.log.apply(Commands.alterGroupConfigs(GROUP, set, unset, 1));
         groups.settle();
     }
 

@@ -22,9 +22,9 @@ import io.raftlog.broker.transaction.TransactionGate;
 import io.raftlog.broker.transaction.TransactionHandlers;
 import io.raftlog.broker.transaction.TransactionRequestHandler;
 import io.raftlog.broker.transaction.TransactionalProducer;
-import io.raftlog.metadata.MetadataCommand;
 import io.raftlog.metadata.MetadataReply;
-import io.raftlog.metadata.transaction.TransactionCommand;
+import io.raftlog.metadata.transaction.TransactionChanges;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;
@@ -142,9 +142,9 @@ class MemberTransactionsTest {
 
     private void begin() {
         if (groups.log.images.transactions().find(transaction).isEmpty()) {
-            groups.log.apply(new TransactionCommand.Begin(transaction, 60_000, PRODUCER, -1, (short) -1, 0));
+            groups.log.apply(TransactionChanges.begin(transaction, 60_000, PRODUCER, -1, (short) -1, 0));
         }
-        groups.log.apply(new TransactionCommand.Enlist(transaction, PRODUCER, (short) 0, Set.of(output), true, 0));
+        groups.log.apply(TransactionChanges.enlist(transaction, PRODUCER, (short) 0, Set.of(output), true, 0));
     }
 
     private Answer<Committed> commit(Map<Integer, Long> offsets) {
@@ -162,7 +162,7 @@ class MemberTransactionsTest {
 
     /** The transaction is committed, and the offsets in it count. Its output lacks the marker. */
     private void end() {
-        groups.log.apply(new TransactionCommand.Decide(transaction, PRODUCER, (short) 0, true, 0));
+        groups.log.apply(TransactionChanges.decide(transaction, PRODUCER, (short) 0, true, 0));
         settled(groups.coordinator().endTransaction(PRODUCER, (short) 0, true));
         finished(Set.of(), true);
     }
@@ -170,7 +170,7 @@ class MemberTransactionsTest {
     private void finished(Set<PartitionId> partitions, boolean offsets) {
         long number =
                 groups.log.images.transactions().find(transaction).orElseThrow().number();
-        groups.log.apply(new TransactionCommand.Finished(transaction, number, partitions, offsets));
+        groups.log.apply(TransactionChanges.finished(transaction, number, partitions, offsets));
     }
 
     /** Asks where to begin to read. */
@@ -178,7 +178,7 @@ class MemberTransactionsTest {
         MemoryNode timer = new MemoryNode();
         MetadataGroup log = new MetadataGroup() {
             @Override
-            public CompletableFuture<MetadataReply> propose(MetadataCommand command) {
+            public CompletableFuture<MetadataReply> propose(Command command) {
                 return CompletableFuture.completedFuture(groups.log.apply(command));
             }
 

@@ -9,7 +9,7 @@ import io.raftlog.broker.group.ConsumerGroupInfo.Listed;
 import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
 import io.raftlog.broker.group.ConsumerGroupInfo.State;
 import io.raftlog.broker.runtime.Answer;
-import io.raftlog.metadata.MetadataCommand.AlterGroupConfigs;
+import io.raftlog.metadata.Commands;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import java.util.List;
@@ -67,7 +67,7 @@ class StreamsGroupsTest extends KafkaGroupRequests {
     /** Returns the partition of the internal topic, once the only member has its tasks. */
     private PartitionId start() {
         var atOnce = Map.of("streams.initial.rebalance.delay.ms", "0", "streams.assignment.interval.ms", "0");
-        groups.log.apply(new AlterGroupConfigs(GROUP, atOnce, Set.of(), 1));
+        groups.log.apply(Commands.alterGroupConfigs(GROUP, atOnce, Set.of(), 1));
         var topology = new Topology()
                 .setSubtopologies(List.of(
                         new Subtopology()

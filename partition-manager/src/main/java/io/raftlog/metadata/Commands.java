@@ -1,0 +1,240 @@
+package io.raftlog.metadata;
+
+import io.raftlog.metadata.transaction.PartitionIds;
+import io.raftlog.metadata.v1.AllocateProducerIds;
+import io.raftlog.metadata.v1.AlterGroupConfigs;
+import io.raftlog.metadata.v1.AlterTopic;
+import io.raftlog.metadata.v1.AppendGroupRecords;
+import io.raftlog.metadata.v1.AssignedNodes;
+import io.raftlog.metadata.v1.Barrier;
+import io.raftlog.metadata.v1.ChangeMembership;
+import io.raftlog.metadata.v1.ChangeTransactions;
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.metadata.v1.CreateTopic;
+import io.raftlog.metadata.v1.DeleteTopic;
+import io.raftlog.metadata.v1.DirectoryOfNode;
+import io.raftlog.metadata.v1.Move;
+import io.raftlog.metadata.v1.MoveReplicas;
+import io.raftlog.metadata.v1.OpenGroupLog;
+import io.raftlog.metadata.v1.RaiseLevel;
+import io.raftlog.metadata.v1.RegisterNode;
+import io.raftlog.metadata.v1.RemoveNode;
+import io.raftlog.metadata.v1.ReplicaOfNode;
+import io.raftlog.metadata.v1.ReplicasOfNode;
+import io.raftlog.metadata.v1.TransactionChange;
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ByteStrings;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/** Factories for the commands of the metadata group, which {@code metadata.proto} and {@code membership.proto} document. */
+public final class Commands {
+    /** The cluster level that introduced transactions. */
+    public static final int TRANSACTIONS_LEVEL = 2;
+
+    /** The cluster level that introduced group configs. */
+    public static final int GROUP_CONFIGS_LEVEL = 2;
+
+    private Commands() {}
+
+    /** The lowest cluster level at which a command may be proposed. Below it, some nodes may not understand it. */
+    public static int minLevel(Command command) {
+        return switch (command.getCommandCase()) {
+            case CHANGE_TRANSACTIONS -> TRANSACTIONS_LEVEL;
+            case ALTER_GROUP_CONFIGS -> GROUP_CONFIGS_LEVEL;
+            // The level rises by one at a time. Only a new cluster, which has no nodes yet, starts at any level.
+            case RAISE_LEVEL ->
+                command.getRaiseLevel().getAbleNodesCount() == 0
+                        ? 1
+                        : command.getRaiseLevel().getLevel() - 1;
+            default -> 1;
+        };
+    }
+
+    public static Command registerNode(RegisteredNode node, int newestLevel) {
+        return Command.newBuilder()
+                .setRegisterNode(RegisterNode.newBuilder()
+                        .setNodeId(node.nodeId())
+                        .setDirectoryId(ByteStrings.of(node.directoryId()))
+                        .setClientAddress(MetadataCodec.toProto(node.clientAddress()))
+                        .setRaftAddress(MetadataCodec.toProto(node.raftAddress()))
+                        .setMaxReplicas(node.maxReplicas())
+                        .setReplicaLimit(node.replicaLimit())
+                        .setNewestLevel(newestLevel))
+                .build();
+    }
+
+    public static Command createTopic(
+            UUID topicId,
+            String name,
+            int partitions,
+            int replicationFactor,
+            Map<String, String> configs,
+            long createdAtMs,
+            List<List<Integer>> assignments) {
+        return Command.newBuilder()
+                .setCreateTopic(CreateTopic.newBuilder()
+                        .setTopicId(ByteStrings.of(topicId))
+                        .setName(name)
+                        .setPartitions(partitions)
+                        .setReplicationFactor(replicationFactor)
+                        .putAllConfigs(configs)
+                        .setCreatedAtMs(createdAtMs)
+                        .addAllAssignments(assignedNodes(assignments)))
+                .build();
+    }
+
+    public static Command alterTopic(
+            UUID topicId,
+            Map<String, String> setConfigs,
+            Set<String> unsetConfigs,
+            int partitions,
+            boolean acceptKeyOrderBreak,
+            List<List<Integer>> assignments) {
+        return Command.newBuilder()
+                .setAlterTopic(AlterTopic.newBuilder()
+                        .setTopicId(ByteStrings.of(topicId))
+                        .putAllSetConfigs(setConfigs)
+                        .addAllUnsetConfigs(unsetConfigs)
+                        .setPartitions(partitions)
+                        .setAcceptKeyOrderBreak(acceptKeyOrderBreak)
+                        .addAllAssignments(assignedNodes(assignments)))
+                .build();
+    }
+
+    private static List<AssignedNodes> assignedNodes(List<List<Integer>> assignments) {
+        return assignments.stream()
+                .map(nodes -> AssignedNodes.newBuilder().addAllNodeIds(nodes).build())
+                .toList();
+    }
+
+    public static Command deleteTopic(UUID topicId) {
+        return Command.newBuilder()
+                .setDeleteTopic(DeleteTopic.newBuilder().setTopicId(ByteStrings.of(topicId)))
+                .build();
+    }
+
+    public static Command alterGroupConfigs(String groupId, Map<String, String> set, Set<String> unset, int maxGroups) {
+        return Command.newBuilder()
+                .setAlterGroupConfigs(AlterGroupConfigs.newBuilder()
+                        .setGroupId(groupId)
+                        .putAllSetConfigs(set)
+                        .addAllUnsetConfigs(unset)
+                        .setMaxGroups(maxGroups))
+                .build();
+    }
+
+    public static Command allocateProducerIds(int nodeId, int count) {
+        return Command.newBuilder()
+                .setAllocateProducerIds(
+                        AllocateProducerIds.newBuilder().setNodeId(nodeId).setCount(count))
+                .build();
+    }
+
+    public static Command barrier() {
+        return Command.newBuilder().setBarrier(Barrier.getDefaultInstance()).build();
+    }
+
+    public static Command raiseLevel(int level, Set<Integer> ableNodes) {
+        return Command.newBuilder()
+                .setRaiseLevel(RaiseLevel.newBuilder().setLevel(level).addAllAbleNodes(new TreeSet<>(ableNodes)))
+                .build();
+    }
+
+    static Command openGroupLog(long epoch) {
+        return Command.newBuilder()
+                .setOpenGroupLog(OpenGroupLog.newBuilder().setEpoch(epoch))
+                .build();
+    }
+
+    static Command appendGroupRecords(long epoch, long baseOffset, List<GroupRecord> records) {
+        var append = AppendGroupRecords.newBuilder().setEpoch(epoch).setBaseOffset(baseOffset);
+        records.forEach(record -> append.addRecords(MetadataCodec.toProto(record)));
+        return Command.newBuilder().setAppendGroupRecords(append).build();
+    }
+
+    public static Command changeTransactions(
+            long sender, long number, long coordinator, List<TransactionChange> changes) {
+        return Command.newBuilder()
+                .setChangeTransactions(ChangeTransactions.newBuilder()
+                        .setSender(sender)
+                        .setNumber(number)
+                        .setCoordinator(coordinator)
+                        .addAllChanges(changes))
+                .build();
+    }
+
+    /** One element of {@link #moveReplicas}. */
+    public static Move move(PartitionId partition, List<Integer> target) {
+        return Move.newBuilder()
+                .setPartition(PartitionIds.toProto(partition))
+                .addAllTarget(target)
+                .build();
+    }
+
+    public static Command moveReplicas(List<Move> moves) {
+        return command(change().setMoveReplicas(MoveReplicas.newBuilder().addAllMoves(moves)));
+    }
+
+    public static Command cancelMove(PartitionId partition) {
+        return command(change().setCancelMove(PartitionIds.toProto(partition)));
+    }
+
+    public static Command rebuildReplica(PartitionId partition, int nodeId) {
+        return command(change().setRebuildReplica(replica(partition, nodeId)));
+    }
+
+    public static Command stepDone(Reassignment step) {
+        return command(change().setStepDone(MetadataCodec.toProto(step)));
+    }
+
+    public static Command replicaDeleted(PartitionId partition, int nodeId) {
+        return command(change().setReplicaDeleted(replica(partition, nodeId)));
+    }
+
+    public static Command drainNode(int nodeId) {
+        return command(change().setDrainNode(nodeId));
+    }
+
+    public static Command undrainNode(int nodeId) {
+        return command(change().setUndrainNode(nodeId));
+    }
+
+    public static Command removeNode(int nodeId, boolean moveReplicas) {
+        return command(
+                change().setRemoveNode(RemoveNode.newBuilder().setNodeId(nodeId).setMoveReplicas(moveReplicas)));
+    }
+
+    public static Command replicasBegun(int nodeId, List<PartitionId> partitions) {
+        var replicas = ReplicasOfNode.newBuilder().setNodeId(nodeId);
+        partitions.forEach(partition -> replicas.addPartitions(PartitionIds.toProto(partition)));
+        return command(change().setReplicasBegun(replicas));
+    }
+
+    public static Command replaceMetadataReplica(int nodeId, UUID directoryId) {
+        var directory = DirectoryOfNode.newBuilder().setNodeId(nodeId).setDirectoryId(ByteStrings.of(directoryId));
+        return command(change().setReplaceMetadataReplica(directory));
+    }
+
+    public static Command metadataReplicaRemoved(int nodeId) {
+        return command(change().setMetadataReplicaRemoved(nodeId));
+    }
+
+    static ReplicaOfNode replica(PartitionId partition, int nodeId) {
+        return ReplicaOfNode.newBuilder()
+                .setPartition(PartitionIds.toProto(partition))
+                .setNodeId(nodeId)
+                .build();
+    }
+
+    private static ChangeMembership.Builder change() {
+        return ChangeMembership.newBuilder();
+    }
+
+    private static Command command(ChangeMembership.Builder change) {
+        return Command.newBuilder().setMembership(change).build();
+    }
+}
