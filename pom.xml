@@ -19,6 +19,8 @@
     <module>client-sdk</module>
     <module>raft-log</module>
     <module>partition-manager</module>
+    <module>tools/local</module>
+    <module>tools/cli</module>
     <module>tools</module>
     <module>chaos-tests</module>
   </modules>
@@ -61,6 +63,8 @@
     <palantir.version>2.103.0</palantir.version>
     <!-- Module tests of heavier modules add to this. -->
     <surefire.argLine>-Xmx1g</surefire.argLine>
+    <!-- Set by modules that are built after the distribution: their tests start nodes from it. -->
+    <surefire.distribution/>
     <!-- The fast tier: without @Slow and @LongRunning, and with fewer tries. The profiles "full" and "long" are the others. -->
     <excludedGroups>slow,long</excludedGroups>
     <tries.percent>10</tries.percent>
@@ -143,8 +147,24 @@
       </dependency>
       <dependency>
         <groupId>io.raftlog</groupId>
+        <artifactId>raftlog-local</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.raftlog</groupId>
+        <artifactId>raftlog-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.raftlog</groupId>
+        <artifactId>raftlog-verify</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.raftlog</groupId>
         <artifactId>raftlog-tools</artifactId>
         <version>${project.version}</version>
+        <type>pom</type>
       </dependency>
       <dependency>
         <groupId>io.raftlog</groupId>
@@ -396,6 +416,7 @@
             <systemPropertyVariables>
               <raftlog.tries.percent>${tries.percent}</raftlog.tries.percent>
               <raftlog.seed>${raftlog.seed}</raftlog.seed>
+              <raftlog.test.distribution>${surefire.distribution}</raftlog.test.distribution>
             </systemPropertyVariables>
             <!-- Surefire's default patterns silently skip the last two. -->
             <includes>

@@ -13,6 +13,7 @@
 
   <modules>
     <module>checker</module>
+    <module>verify</module>
     <module>suite</module>
     <module>kafka</module>
     <module>mutants</module>

@@ -8,96 +8,28 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>raftlog-tools</artifactId>
-  <name>raftlog tools</name>
-  <description>The raftlog command: local cluster, topics, produce and consume, bench, demo.</description>
+  <packaging>pom</packaging>
+  <name>raftlog distribution</name>
+  <description>Assembles target/dist: the launcher, the jars of a node in lib, and those of verify in lib/verify.</description>
 
   <dependencies>
     <dependency>
       <groupId>io.raftlog</groupId>
-      <artifactId>raftlog-client</artifactId>
+      <artifactId>raftlog-cli</artifactId>
     </dependency>
     <dependency>
       <groupId>io.raftlog</groupId>
-      <artifactId>raftlog-partition-manager</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.raftlog</groupId>
-      <artifactId>raftlog-checker</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.raftlog</groupId>
-      <artifactId>raftlog-protocol</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.dataformat</groupId>
-      <artifactId>jackson-dataformat-yaml</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.datatype</groupId>
-      <artifactId>jackson-datatype-jsr310</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.datatype</groupId>
-      <artifactId>jackson-datatype-jdk8</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>me.tongfei</groupId>
-      <artifactId>progressbar</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.hdrhistogram</groupId>
-      <artifactId>HdrHistogram</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
-      <scope>test</scope>
+      <artifactId>raftlog-verify</artifactId>
     </dependency>
   </dependencies>
 
   <build>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-        <excludes>
-          <exclude>**/version.properties</exclude>
-        </excludes>
-      </resource>
-      <resource>
-        <directory>src/main/resources</directory>
-        <includes>
-          <include>**/version.properties</include>
-        </includes>
-        <filtering>true</filtering>
-      </resource>
-    </resources>
     <plugins>
-      <plugin>
-        <artifactId>maven-jar-plugin</artifactId>
-        <configuration>
-          <archive>
-            <manifest>
-              <addClasspath>true</addClasspath>
-              <mainClass>io.raftlog.tools.cli.Main</mainClass>
-            </manifest>
-          </archive>
-        </configuration>
-      </plugin>
       <plugin>
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
           <execution>
-            <!-- A running node keeps the jars it opened: the new ones must be new files, not new bytes in the old. -->
+            <!-- A running node has its jars open, so they must be replaced, not overwritten. -->
             <id>no-old-dist</id>
             <phase>prepare-package</phase>
             <goals>
@@ -145,7 +77,7 @@
 
   <profiles>
     <profile>
-      <!-- All tests start hundreds of nodes and commands: with archives of their classes, in half the CPU time. -->
+      <!-- The tests start hundreds of nodes and commands. Class archives halve the CPU time of a start. -->
       <id>full</id>
       <build>
         <plugins>

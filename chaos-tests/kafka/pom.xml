@@ -12,11 +12,16 @@
   <description>What people run on Kafka, unmodified, on raftlog.</description>
 
   <!-- A module of its own: nothing here is redistributed, and the other tests do not need it on their class path. -->
+  <properties>
+    <surefire.distribution>${project.basedir}/../../tools/target/dist</surefire.distribution>
+  </properties>
+
   <dependencies>
     <dependency>
       <!-- MirrorMaker's other cluster. -->
       <groupId>io.raftlog</groupId>
       <artifactId>raftlog-tools</artifactId>
+      <type>pom</type>
       <scope>test</scope>
     </dependency>
     <dependency>

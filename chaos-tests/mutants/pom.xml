@@ -15,7 +15,7 @@
     <!-- Comes after every module whose tests run here; those are taken from its target/test-classes. -->
     <dependency>
       <groupId>io.raftlog</groupId>
-      <artifactId>raftlog-tools</artifactId>
+      <artifactId>raftlog-verify</artifactId>
     </dependency>
     <dependency>
       <groupId>org.ow2.asm</groupId>

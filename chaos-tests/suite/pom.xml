@@ -11,10 +11,15 @@
   <name>raftlog chaos tests</name>
   <description>Three-node tests, in one JVM and as real processes; architecture rules.</description>
 
+  <properties>
+    <surefire.distribution>${project.basedir}/../../tools/target/dist</surefire.distribution>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.raftlog</groupId>
       <artifactId>raftlog-tools</artifactId>
+      <type>pom</type>
     </dependency>
     <dependency>
       <!-- For the rules of the architecture, which look at all there is. -->

@@ -24,10 +24,15 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
-      <!-- For the side that has the classes of the nodes. Users get them from the artifact above alone. -->
+      <!-- Compiled against here, and loaded from raftlog-node in a class loader of its own. -->
       <groupId>io.raftlog</groupId>
-      <artifactId>raftlog-tools</artifactId>
+      <artifactId>raftlog-local</artifactId>
       <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.raftlog</groupId>
+      <artifactId>raftlog-cli</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -16,6 +16,7 @@
       <!-- What is in the jar must not be on a user's class path. -->
       <groupId>io.raftlog</groupId>
       <artifactId>raftlog-tools</artifactId>
+      <type>pom</type>
       <scope>provided</scope>
     </dependency>
   </dependencies>
@@ -27,7 +28,7 @@
         <configuration>
           <classesDirectory>${project.basedir}/../../tools/target/dist</classesDirectory>
           <includes>
-            <include>lib/**</include>
+            <include>lib/*.jar</include>
             <include>LICENSE*/**</include>
             <include>NOTICE</include>
           </includes>

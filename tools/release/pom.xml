@@ -17,6 +17,7 @@
     <dependency>
       <groupId>io.raftlog</groupId>
       <artifactId>raftlog-tools</artifactId>
+      <type>pom</type>
     </dependency>
   </dependencies>
 

@@ -32,6 +32,21 @@
     <dependencySet>
       <outputDirectory>lib</outputDirectory>
       <scope>runtime</scope>
+      <useProjectArtifact>false</useProjectArtifact>
+      <excludes>
+        <exclude>io.raftlog:raftlog-checker</exclude>
+        <exclude>io.raftlog:raftlog-verify</exclude>
+      </excludes>
+    </dependencySet>
+    <dependencySet>
+      <!-- Never on the class path of a node. -->
+      <outputDirectory>lib/verify</outputDirectory>
+      <scope>runtime</scope>
+      <useProjectArtifact>false</useProjectArtifact>
+      <includes>
+        <include>io.raftlog:raftlog-checker</include>
+        <include>io.raftlog:raftlog-verify</include>
+      </includes>
     </dependencySet>
   </dependencySets>
 </assembly>

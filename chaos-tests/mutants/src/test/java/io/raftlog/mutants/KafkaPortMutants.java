@@ -1,7 +1,7 @@
 package io.raftlog.mutants;
 
 import static io.raftlog.mutants.Change.in;
-import static io.raftlog.mutants.TestModule.TOOLS;
+import static io.raftlog.mutants.TestModule.VERIFY;
 
 import java.time.Duration;
 import java.util.List;
@@ -31,8 +31,8 @@ final class KafkaPortMutants {
 
     private static Detector verify(String anomaly) {
         return new Detector(
-                TOOLS,
-                "io.raftlog.tools.verify.KafkaWorkloadsTest",
+                VERIFY,
+                "io.raftlog.verify.KafkaWorkloadsTest",
                 "nothingIsSkippedOrReorderedAndNoWorkloadIsIdle",
                 Duration.ofMinutes(4),
                 anomaly);

@@ -7,7 +7,7 @@ enum TestModule {
     CLIENT("client-sdk/client"),
     RAFT_LOG("raft-log"),
     PARTITION_MANAGER("partition-manager"),
-    TOOLS("tools");
+    VERIFY("chaos-tests/verify");
 
     private static final Path REPOSITORY = Path.of("../..").toAbsolutePath().normalize();
 

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 
 /** The lines between the parts, as docs/architecture.md draws them. */
 class ArchitectureRules {
-    /** One line of its picture: {@code tools ─► client, partition-manager}. */
+    /** One line of its picture: {@code raft-log ─► protocol}. */
     private static final Pattern ARROW = Pattern.compile("^ +([a-z-]+) +─► +([a-z, -]+)$", Pattern.MULTILINE);
 
     private static final Map<String, String> MODULE_OF_PACKAGE = Map.ofEntries(
@@ -53,7 +53,12 @@ class ArchitectureRules {
             Map.entry("broker", "partition-manager"),
             Map.entry("history", "checker"),
             Map.entry("checker", "checker"),
-            Map.entry("tools", "tools"),
+            Map.entry("tools.cluster", "local"),
+            Map.entry("tools.proxy", "local"),
+            Map.entry("tools", "cli"),
+            Map.entry("verify", "verify"),
+            Map.entry("fault", "verify"),
+            Map.entry("demo", "verify"),
             Map.entry("junit", "junit"),
             // The mark that chaos tests carry.
             Map.entry("tier", "protocol"),
@@ -101,7 +106,7 @@ class ArchitectureRules {
                         "io.raftlog.broker.group.hosted..",
                         "io.raftlog.broker.listener.kafka..",
                         "io.raftlog.tools.bench.kafka..",
-                        "io.raftlog.tools.verify.kafka..")
+                        "io.raftlog.verify.kafka..")
                 .should()
                 .dependOnClassesThat(resideInAPackage("org.apache.kafka..")
                         .and(DescribedPredicate.not(resideInAPackage("org.apache.kafka.common.config.."))))
@@ -282,8 +287,10 @@ class ArchitectureRules {
     }
 
     private static String module(JavaClass type) {
-        String top = type.getPackageName().split("\\.")[2];
-        String module = MODULE_OF_PACKAGE.get(top);
+        String[] names = type.getPackageName().split("\\.");
+        String top = names[2];
+        String module = MODULE_OF_PACKAGE.getOrDefault(
+                names.length > 3 ? top + "." + names[3] : top, MODULE_OF_PACKAGE.get(top));
         assertThat(module).as("module of %s", type.getName()).isNotNull();
         return module;
     }

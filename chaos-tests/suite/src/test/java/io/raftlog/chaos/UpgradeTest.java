@@ -6,19 +6,19 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.NodeStatus;
+import io.raftlog.fault.FaultKind;
+import io.raftlog.fault.Testbed;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalClusterException;
-import io.raftlog.tools.cluster.OwnClassPath;
-import io.raftlog.tools.fault.FaultKind;
-import io.raftlog.tools.fault.Testbed;
-import io.raftlog.tools.verify.FaultTarget;
-import io.raftlog.tools.verify.PlannedFault;
-import io.raftlog.tools.verify.RaftlogLibrary;
-import io.raftlog.tools.verify.Verification;
-import io.raftlog.tools.verify.VerifyPlan;
-import io.raftlog.tools.verify.VerifyResult;
-import io.raftlog.tools.verify.WorkloadPlan;
+import io.raftlog.tools.cluster.NodeClassPath;
+import io.raftlog.verify.FaultTarget;
+import io.raftlog.verify.PlannedFault;
+import io.raftlog.verify.RaftlogLibrary;
+import io.raftlog.verify.Verification;
+import io.raftlog.verify.VerifyPlan;
+import io.raftlog.verify.VerifyResult;
+import io.raftlog.verify.WorkloadPlan;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -127,8 +127,8 @@ class UpgradeTest {
     private static Path distributionOfTheVersionBefore(Path directory) throws IOException {
         Files.createDirectories(directory.resolve("lib"));
         Files.createDirectories(directory.resolve("conf"));
-        String classPath = OwnClassPath.get();
-        Path jar = directory.resolve("lib/raftlog-tools-before.jar");
+        String classPath = NodeClassPath.ofThisBuild();
+        Path jar = directory.resolve("lib/raftlog-cli-before.jar");
         if (classPath.contains(File.pathSeparator)) {
             writeJarThatNames(classPath.split(File.pathSeparator), jar);
         } else {

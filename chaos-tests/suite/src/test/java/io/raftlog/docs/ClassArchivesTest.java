@@ -3,7 +3,6 @@ package io.raftlog.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.raftlog.tools.cli.Main;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,11 +20,11 @@ class ClassArchivesTest {
 
     @Test
     void commandsAndNodesMapWhatTheBuildHasDumped() throws Exception {
-        Path classes = Path.of(
-                Main.class.getProtectionDomain().getCodeSource().getLocation().toURI());
-        Path dumped = classes.resolveSibling("class-archives.log");
-        assumeTrue(Files.exists(dumped), "only mvn -P full verify makes archives of classes");
-        Path launcher = classes.resolveSibling("dist").resolve("bin/raftlog");
+        assumeTrue(Repository.distribution().isPresent(), "only mvn verify packages the distribution");
+        Path distribution = Repository.distribution().orElseThrow();
+        Path dumped = distribution.resolveSibling("class-archives.log");
+        assumeTrue(Files.exists(dumped), "only mvn -P full verify dumps class archives");
+        Path launcher = distribution.resolve("bin/raftlog");
 
         assertThat(dumped).content().as("what the training run waits for").doesNotContain("raftlog: no ");
         assertThat(run(launcher, "version"))

@@ -2,9 +2,9 @@ package io.raftlog.docs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.raftlog.fault.net.NodeCables;
+import io.raftlog.fault.system.SystemTool;
 import io.raftlog.tools.cluster.NodePlace;
-import io.raftlog.tools.fault.net.NodeCables;
-import io.raftlog.tools.fault.system.SystemTool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

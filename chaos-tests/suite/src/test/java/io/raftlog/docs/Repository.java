@@ -1,5 +1,6 @@
 package io.raftlog.docs;
 
+import io.raftlog.tools.cli.Main;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -8,6 +9,7 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** The clone that these tests run in. */
 public final class Repository {
@@ -19,6 +21,17 @@ public final class Repository {
     /** The text of a file, named from the root of the clone. */
     public static String read(String file) throws IOException {
         return Files.readString(ROOT.resolve(file));
+    }
+
+    /** The distribution, if Maven has packaged it before these tests. With {@code mvn test} it may be outdated. */
+    static Optional<Path> distribution() {
+        boolean packaged = Main.class
+                .getProtectionDomain()
+                .getCodeSource()
+                .getLocation()
+                .getPath()
+                .endsWith(".jar");
+        return packaged ? Optional.of(ROOT.resolve("tools/target/dist")) : Optional.empty();
     }
 
     /** The files below a path that contains {@code within}, but for what is built, which changes meanwhile. */

@@ -1,11 +1,10 @@
 package io.raftlog.docs;
 
-import io.raftlog.tools.cli.Main;
 import java.io.IOException;
-import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** Runs command lines in a folder where {@code ./raftlog} is the command as it was just built. */
@@ -40,17 +39,9 @@ final class Shell {
 
     /** The distribution where Maven has packaged it before these tests, else the classes that they run on. */
     static String built() {
-        try {
-            Path classes = Path.of(Main.class
-                    .getProtectionDomain()
-                    .getCodeSource()
-                    .getLocation()
-                    .toURI());
-            if (Files.isRegularFile(classes)) {
-                return "'" + classes.resolveSibling("dist/bin/raftlog") + "'";
-            }
-        } catch (URISyntaxException e) {
-            throw new AssertionError(e);
+        Optional<Path> distribution = Repository.distribution();
+        if (distribution.isPresent()) {
+            return "'" + distribution.get().resolve("bin/raftlog") + "'";
         }
         return "'" + Path.of(System.getProperty("java.home"), "bin", "java")
                 + "' -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp '"

@@ -1,7 +1,6 @@
 package io.raftlog.junit.nodes;
 
-import io.raftlog.tools.cli.Main;
-import io.raftlog.tools.cluster.OwnClassPath;
+import io.raftlog.tools.cluster.NodeClassPath;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -39,8 +38,8 @@ final class ClusterCleanup implements AutoCloseable {
                 directory.toString(),
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-cp",
-                OwnClassPath.get(),
-                Main.class.getName(),
+                NodeClassPath.ofThisBuild(),
+                NodeClassPath.MAIN_CLASS,
                 "local",
                 "destroy",
                 "--yes",

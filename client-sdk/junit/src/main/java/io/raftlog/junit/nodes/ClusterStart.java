@@ -3,7 +3,7 @@ package io.raftlog.junit.nodes;
 import io.raftlog.tools.cluster.AnyPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalClusterException;
-import io.raftlog.tools.fault.Testbed;
+import io.raftlog.tools.proxy.ProxiedNetwork;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,10 +13,10 @@ import java.util.OptionalLong;
 /**
  * Starts a cluster in a new temporary directory.
  *
- * @param testbed the nodes, and a network between them in this JVM that can be cut
+ * @param network the links between the nodes, proxied by this JVM so that they can be cut
  * @param watch stops the nodes if this JVM ends before them
  */
-record ClusterStart(Testbed testbed, ClusterCleanup watch) {
+record ClusterStart(LocalCluster cluster, ProxiedNetwork network, ClusterCleanup watch) {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     /** The memory that a node needs with a few topics; half of it is its heap. */
     static final long NODE_BYTES = 350L << 20;
@@ -40,7 +40,7 @@ record ClusterStart(Testbed testbed, ClusterCleanup watch) {
                 LocalCluster.Layout.DEFAULT.withNodes(nodes).withFirstPort(firstPort);
         LocalCluster cluster = LocalCluster.create(Files.createTempDirectory("raftlog-junit-"), layout);
         ClusterCleanup watch = ClusterCleanup.over(cluster.root());
-        ClusterStart start = new ClusterStart(Testbed.of(cluster, firstPort), watch);
+        ClusterStart start = new ClusterStart(cluster, ProxiedNetwork.of(cluster, LocalCluster.HOST, firstPort), watch);
         try {
             cluster.start(PATIENCE, ready -> {});
             return start;
@@ -50,15 +50,11 @@ record ClusterStart(Testbed testbed, ClusterCleanup watch) {
         }
     }
 
-    LocalCluster cluster() {
-        return testbed.cluster();
-    }
-
     /** Stops the nodes and deletes their files. */
     void undo() {
         try (watch;
-                testbed) {
-            cluster().destroy();
+                network) {
+            cluster.destroy();
         }
     }
 

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 final class Distribution {
     private static final String MARK = "META-INF/maven/io.raftlog/raftlog-node/pom.properties";
     private static final String LIBRARIES = "lib/";
-    private static final String MAIN = "lib/raftlog-tools-";
+    private static final String MAIN = "lib/raftlog-cli-";
 
     private Distribution() {}
 

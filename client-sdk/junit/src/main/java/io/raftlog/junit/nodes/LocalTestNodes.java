@@ -2,8 +2,8 @@ package io.raftlog.junit.nodes;
 
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalClusterException;
-import io.raftlog.tools.fault.proxy.Direction;
-import io.raftlog.tools.fault.proxy.LinkCondition;
+import io.raftlog.tools.proxy.Direction;
+import io.raftlog.tools.proxy.LinkCondition;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,13 +85,17 @@ public final class LocalTestNodes implements TestNodes {
             // Throws if one of the nodes does not exist.
             local.node(node);
             others.forEach(local::node);
-            start.testbed().network().set(Direction.around(node, others), LinkCondition.HELD);
+            start.network().set(Direction.around(node, others), LinkCondition.HELD);
         });
     }
 
     @Override
     public void heal() {
-        act("the cluster is not healed", start.testbed()::healAll);
+        act("the cluster is not healed", () -> {
+            start.network().healAll();
+            local.resumeAll();
+            local.start(Duration.ofMinutes(2), ready -> {});
+        });
     }
 
     @Override

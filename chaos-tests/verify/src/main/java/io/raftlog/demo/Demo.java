@@ -1,0 +1,248 @@
+package io.raftlog.demo;
+
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.NewTopic;
+import io.raftlog.client.admin.Topic;
+import io.raftlog.tools.Units;
+import io.raftlog.tools.cluster.LocalCluster;
+import io.raftlog.tools.input.JsonField;
+import io.raftlog.verify.RaftlogLibrary;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * The demonstration: writes records to three node processes, kills a node that leads partitions with {@code kill -9},
+ * and compares the records that are read with those that were acknowledged.
+ *
+ * <p>Confined to one thread; uses one more for writing.
+ */
+public final class Demo {
+    private static final int PARTITIONS = 6;
+    private static final int REPLICAS = 3;
+    /** The timeout for the start of the nodes. */
+    public static final Duration START_TIMEOUT = Duration.ofMinutes(2);
+
+    private static final long ANSWER_SECONDS = 60;
+
+    private final RecordSource source;
+    private final long killAfter;
+    private final String topic;
+    private final Consumer<String> story;
+
+    private Demo(RecordSource source, long killAfter, String topic, Consumer<String> story) {
+        this.source = source;
+        this.killAfter = killAfter;
+        this.topic = topic;
+        this.story = story;
+    }
+
+    /** With generated records; {@code story} is called for each step. */
+    public static Demo generated(long records, int keys, Consumer<String> story) {
+        return new Demo(new GeneratedRecords(records, keys, 42), records / 2, "demo", story);
+    }
+
+    /** With the lines of a file, which is read once before to count them. */
+    public static Demo ofFile(Path file, String keyField, Consumer<String> story) throws IOException {
+        FileRecords source = new FileRecords(file, new JsonField(keyField));
+        long lines = 0;
+        try (RecordSource.Reader reader = source.open()) {
+            while (reader.next() != null) {
+                lines++;
+            }
+        }
+        if (lines == 0) {
+            throw new IOException(file + " is empty");
+        }
+        return new Demo(source, lines / 2, "demo", story);
+    }
+
+    /** Prints what the demo is about to do. */
+    public void announce() {
+        tell("%s · %d partitions · %d replicas", source.description(), PARTITIONS, REPLICAS);
+    }
+
+    /**
+     * Runs on a new cluster whose nodes are ready.
+     *
+     * @param start how long their start took
+     */
+    public DemoResult run(LocalCluster cluster, Duration start) throws Exception {
+        step("nodes", "%s   ready in %s", processes(cluster), Units.duration(start));
+        try (RaftlogClient client = RaftlogClient.connect(cluster.clientConfig())) {
+            client.admin()
+                    .createTopic(NewTopic.of(topic).withPartitions(PARTITIONS).withReplicationFactor(REPLICAS))
+                    .get(ANSWER_SECONDS, TimeUnit.SECONDS);
+            Writer writer = new Writer(source, topic, PARTITIONS);
+            long writingBegun = System.nanoTime();
+            Killed killed = writeAndKill(cluster, client, writer);
+            Duration writing = since(writingBegun);
+            step(
+                    "written",
+                    "%s acknowledged in %s%s",
+                    Units.count(writer.acknowledged()),
+                    Units.duration(writing),
+                    writer.duplicates() == 0
+                            ? ""
+                            : " · " + Units.count(writer.duplicates())
+                                    + " of them by a retry, recognised and written once");
+            if (writer.failed() > 0) {
+                step(
+                        "failed",
+                        "%s records, the first: %s",
+                        Units.count(writer.failed()),
+                        String.valueOf(writer.firstFailure()));
+            }
+            long readingBegun = System.nanoTime();
+            long read = writer.history().readBack(new RaftlogLibrary(cluster.clientConfig()));
+            Duration took = since(readingBegun);
+            step("read", "%s records from the beginning in %s", Units.count(read), Units.duration(took));
+            int nodes = cluster.addresses().size();
+            return result(nodes, writer, killed, writing, took, read);
+        }
+    }
+
+    /** @param leaderOf the partitions that the node led when it was killed */
+    private record Killed(int node, List<Integer> leaderOf) {}
+
+    private Killed writeAndKill(LocalCluster cluster, RaftlogClient client, Writer writer) throws Exception {
+        ExecutorService thread = Executors.newSingleThreadExecutor();
+        try {
+            Future<?> writing = thread.submit((Callable<?>) () -> {
+                writer.run(client);
+                return null;
+            });
+            awaitAcknowledged(writer, writing);
+            Killed killed = killLeader(cluster, client, writer);
+            long begun = System.nanoTime();
+            cluster.startNode(killed.node(), START_TIMEOUT, ready -> {});
+            step("restart", "node %d ready in %s, while writing goes on", killed.node(), Units.duration(since(begun)));
+            writing.get();
+            return killed;
+        } finally {
+            thread.shutdownNow();
+        }
+    }
+
+    private void awaitAcknowledged(Writer writer, Future<?> writing) throws Exception {
+        while (writer.acknowledged() < killAfter) {
+            try {
+                writing.get(1, TimeUnit.MILLISECONDS);
+                return;
+            } catch (TimeoutException e) {
+                // Still writing; the loop checks the count again.
+            }
+        }
+    }
+
+    private Killed killLeader(LocalCluster cluster, RaftlogClient client, Writer writer) throws Exception {
+        List<Topic.Partition> partitions = client.admin().listTopics().get(ANSWER_SECONDS, TimeUnit.SECONDS).stream()
+                .filter(found -> found.name().equals(topic))
+                .flatMap(found -> found.partitions().stream())
+                .toList();
+        int victim = partitions.stream()
+                .flatMap(partition -> partition.leader().stream().boxed())
+                .collect(Collectors.groupingBy(leader -> leader, Collectors.counting()))
+                .entrySet()
+                .stream()
+                .max(Comparator.comparingLong(led -> led.getValue()))
+                .map(led -> led.getKey())
+                .orElseThrow(() -> new IOException("no partition has a leader"));
+        List<Integer> led = partitions.stream()
+                .filter(partition -> partition.leader().orElse(0) == victim)
+                .map(Topic.Partition::partition)
+                .toList();
+        long acknowledged = writer.acknowledged();
+        writer.gaps().killed();
+        cluster.kill(victim);
+        step(
+                "kill -9",
+                "node %d after %s acknowledged; it led %s %s",
+                victim,
+                Units.count(acknowledged),
+                led.size() == 1 ? "partition" : "partitions",
+                led.stream().map(String::valueOf).collect(Collectors.joining(",")));
+        return new Killed(victim, led);
+    }
+
+    private DemoResult result(int nodes, Writer writer, Killed killed, Duration writing, Duration reading, long read) {
+        DemoAckGaps.Longest after = writer.gaps().afterKill();
+        return new DemoResult(
+                source.description(),
+                topic,
+                PARTITIONS,
+                REPLICAS,
+                nodes,
+                killed.node(),
+                killed.leaderOf(),
+                writer.acknowledged(),
+                writer.failed(),
+                writer.duplicates(),
+                read,
+                writing.toMillis() / 1e3,
+                reading.toMillis() / 1e3,
+                millis(after.cluster()),
+                millis(after.worst()),
+                after.partition(),
+                millis(writer.gaps().beforeKill().cluster()),
+                writer.history().verdict());
+    }
+
+    /** The text output. */
+    public static List<String> lines(DemoResult result) {
+        DemoVerdict verdict = result.verdict();
+        List<String> lines = new ArrayList<>();
+        lines.add(String.format(
+                Locale.ROOT,
+                "verify: %s acknowledged · %s lost · %s duplicated · %s out of order · %s altered",
+                Units.count(result.acknowledged()),
+                Units.count(verdict.lost()),
+                Units.count(verdict.duplicated()),
+                Units.count(verdict.outOfOrder()),
+                Units.count(verdict.altered())));
+        lines.add(String.format(
+                Locale.ROOT,
+                "        writing paused for %,.0f ms, in partition %d for %,.0f ms (longest pause before the kill: %,.0f ms)",
+                result.pauseMs(),
+                result.worstPartition(),
+                result.worstPartitionPauseMs(),
+                result.pauseBeforeKillMs()));
+        verdict.examples().forEach(example -> lines.add("        " + example));
+        return lines;
+    }
+
+    private static String processes(LocalCluster cluster) {
+        return cluster.nodes().stream()
+                .map(node ->
+                        node.id() + " pid " + node.pid().map(String::valueOf).orElse("-"))
+                .collect(Collectors.joining(" · "));
+    }
+
+    private void step(String what, String format, Object... arguments) {
+        story.accept(String.format(Locale.ROOT, "  %-9s ", what) + String.format(Locale.ROOT, format, arguments));
+    }
+
+    private void tell(String format, Object... arguments) {
+        story.accept(String.format(Locale.ROOT, format, arguments));
+    }
+
+    private static Duration since(long nanos) {
+        return Duration.ofNanos(System.nanoTime() - nanos);
+    }
+
+    private static double millis(Duration duration) {
+        return duration.toNanos() / 1e6;
+    }
+}

@@ -1,0 +1,61 @@
+package io.raftlog.demo;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Measures the longest time without an acknowledgement, for the whole topic and for each partition, separately before
+ * and after the kill.
+ *
+ * <p>Thread-safe.
+ */
+final class DemoAckGaps {
+    /** @param partition the one with the longest gap; -1 if there was none */
+    record Longest(Duration cluster, Duration worst, int partition) {}
+
+    private static final int CLUSTER = -1;
+
+    private final Map<Integer, Long> lastAck = new HashMap<>();
+    private final Map<Integer, Long> before = new HashMap<>();
+    private final Map<Integer, Long> after = new HashMap<>();
+    private boolean killed;
+
+    /** @param nanos in {@link System#nanoTime()} */
+    synchronized void acknowledged(int partition, long nanos) {
+        note(CLUSTER, nanos);
+        note(partition, nanos);
+    }
+
+    /** Gaps count as after the kill from now on, including the current one. */
+    synchronized void killed() {
+        killed = true;
+    }
+
+    synchronized Longest beforeKill() {
+        return longest(before);
+    }
+
+    synchronized Longest afterKill() {
+        return longest(after);
+    }
+
+    private void note(int place, long nanos) {
+        Long last = lastAck.put(place, nanos);
+        if (last != null) {
+            (killed ? after : before).merge(place, nanos - last, Math::max);
+        }
+    }
+
+    private static Longest longest(Map<Integer, Long> gaps) {
+        int worst = gaps.entrySet().stream()
+                .filter(gap -> gap.getKey() != CLUSTER)
+                .max(Map.Entry.comparingByValue())
+                .map(Map.Entry::getKey)
+                .orElse(CLUSTER);
+        return new Longest(
+                Duration.ofNanos(gaps.getOrDefault(CLUSTER, 0L)),
+                Duration.ofNanos(worst == CLUSTER ? 0L : gaps.getOrDefault(worst, 0L)),
+                worst);
+    }
+}

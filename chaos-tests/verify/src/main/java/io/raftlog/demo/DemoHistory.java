@@ -1,0 +1,128 @@
+package io.raftlog.demo;
+
+import io.raftlog.checker.Checker;
+import io.raftlog.checker.Settings;
+import io.raftlog.client.Header;
+import io.raftlog.client.error.RaftlogException;
+import io.raftlog.common.Futures;
+import io.raftlog.history.Details;
+import io.raftlog.history.Event;
+import io.raftlog.history.EventPayload;
+import io.raftlog.history.EventType;
+import io.raftlog.history.History;
+import io.raftlog.history.MicroOp;
+import io.raftlog.history.Read;
+import io.raftlog.history.Value;
+import io.raftlog.model.TopicPartition;
+import io.raftlog.record.KeyPartitioner;
+import io.raftlog.verify.ClientLibrary;
+import io.raftlog.verify.ReadRecord;
+import io.raftlog.verify.TopicScan;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records what was sent to a topic and read from it, in memory, for the checker: some hundred bytes per record. A
+ * record has its id and a checksum in a header; with another key or value, it is unreadable for the checker.
+ *
+ * <p>Thread-safe.
+ */
+final class DemoHistory {
+    private static final String HEADER = "demo-id";
+    /** Each send is a process of its own, numbered by the record's id. */
+    private static final long READER = Long.MAX_VALUE;
+
+    private static final Details PRODUCER = Details.of("pid", 0L);
+
+    private final String topic;
+    private final int partitions;
+    private final History.Builder events = new History.Builder();
+    private long index;
+
+    DemoHistory(String topic, int partitions) {
+        this.topic = topic;
+        this.partitions = partitions;
+    }
+
+    /** Must be called before the record is sent, in the order of sending. */
+    void sending(DemoRecord record) {
+        EventPayload asked = EventPayload.of(new MicroOp.Send(partition(record), Value.of(record.id())));
+        add(record.id(), EventType.INVOKE, "send", asked, PRODUCER.with("prog", record.id()));
+    }
+
+    void sent(DemoRecord record, long offset) {
+        EventPayload answered = EventPayload.of(new MicroOp.Sent(partition(record), offset, Value.of(record.id())));
+        add(record.id(), EventType.OK, "send", answered, Details.NONE);
+    }
+
+    void failed(DemoRecord record, Throwable failure) {
+        boolean never = Futures.cause(failure) instanceof RaftlogException known && known.definite();
+        add(record.id(), never ? EventType.FAIL : EventType.INFO, "send", EventPayload.NOTHING, Details.NONE);
+    }
+
+    /** Reads the whole topic, and returns the number of records. */
+    long readBack(ClientLibrary clients) throws IOException {
+        reading();
+        return read(TopicScan.read(clients, topic, partitions, DemoHistory::value));
+    }
+
+    void reading() {
+        add(READER, EventType.INVOKE, "final", EventPayload.of(new MicroOp.Poll()), Details.NONE);
+    }
+
+    long read(Map<String, List<Read>> all) {
+        add(READER, EventType.OK, "final", EventPayload.of(new MicroOp.Polled(all)), Details.NONE);
+        return all.values().stream().mapToLong(List::size).sum();
+    }
+
+    synchronized DemoVerdict verdict() {
+        return DemoVerdict.of(Checker.check(events.build(), Settings.DEFAULT));
+    }
+
+    private synchronized void add(
+            long process, EventType type, String function, EventPayload payload, Details details) {
+        events.add(new Event(index++, System.nanoTime(), process, type, function, payload, details));
+    }
+
+    private String partition(DemoRecord record) {
+        return TopicScan.key(new TopicPartition(topic, KeyPartitioner.partitionFor(record.key(), partitions)));
+    }
+
+    static Header header(DemoRecord record) {
+        return Header.of(HEADER, stamp(record.id(), record.key(), record.value()));
+    }
+
+    private static byte[] stamp(long id, byte[] key, byte[] value) {
+        CRC32C crc = new CRC32C();
+        crc.update(key);
+        crc.update(value);
+        return ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
+                .putLong(id)
+                .putInt((int) crc.getValue())
+                .array();
+    }
+
+    private static Value value(ReadRecord record) {
+        byte[] key = record.key();
+        byte[] value = record.value();
+        byte[] stamp = record.headers().stream()
+                .filter(header -> header.key().equals(HEADER))
+                .map(Header::value)
+                .findFirst()
+                .orElse(null);
+        return idOf(stamp, key, value);
+    }
+
+    static Value idOf(byte @Nullable [] stamp, byte @Nullable [] key, byte @Nullable [] value) {
+        if (stamp == null || stamp.length < Long.BYTES || key == null || value == null) {
+            return Value.UNREADABLE;
+        }
+        long id = ByteBuffer.wrap(stamp).getLong();
+        return Arrays.equals(stamp, stamp(id, key, value)) ? Value.of(id) : Value.UNREADABLE;
+    }
+}

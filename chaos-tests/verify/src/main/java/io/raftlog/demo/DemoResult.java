@@ -1,0 +1,32 @@
+package io.raftlog.demo;
+
+import java.util.List;
+
+/**
+ * The result of the demo.
+ *
+ * @param notAcknowledged records that failed; they may have been written
+ * @param answeredAsDuplicates records whose first attempt had been written, but was acknowledged only by a retry
+ * @param pauseMs the longest time without any acknowledgement after the kill
+ * @param worstPartitionPauseMs the same for the partition with the longest pause
+ * @param pauseBeforeKillMs like {@code pauseMs}, but before the kill, for comparison
+ */
+public record DemoResult(
+        String source,
+        String topic,
+        int partitions,
+        int replicas,
+        int nodes,
+        int killedNode,
+        List<Integer> killedLeaderOf,
+        long acknowledged,
+        long notAcknowledged,
+        long answeredAsDuplicates,
+        long read,
+        double writeSeconds,
+        double readSeconds,
+        double pauseMs,
+        double worstPartitionPauseMs,
+        int worstPartition,
+        double pauseBeforeKillMs,
+        DemoVerdict verdict) {}

@@ -1,0 +1,43 @@
+package io.raftlog.demo;
+
+import io.raftlog.checker.Anomaly;
+import io.raftlog.checker.Verdict;
+import java.util.List;
+
+/**
+ * The checker's verdict on the records that were sent and read.
+ *
+ * <p>Immutable.
+ *
+ * @param passed whether every acknowledged record was read once, in order and unchanged, and nothing else
+ * @param lost acknowledged, but not read
+ * @param duplicated read more than once
+ * @param outOfOrder read after a record of the same partition that was sent later
+ * @param altered read with another key or value than sent, or never sent to this partition
+ * @param examples the first few problems
+ */
+public record DemoVerdict(
+        boolean passed, long lost, long duplicated, long outOfOrder, long altered, List<String> examples) {
+    private static final int EXAMPLES = 5;
+
+    static DemoVerdict of(Verdict verdict) {
+        return new DemoVerdict(
+                verdict.outcome() == Verdict.Outcome.VALID,
+                count(verdict, Anomaly.LOST_ACKED),
+                count(verdict, Anomaly.DUPLICATE),
+                count(verdict, Anomaly.NONMONOTONIC_SEND),
+                count(verdict, Anomaly.PHANTOM),
+                verdict.cases().stream()
+                        .flatMap(found -> found.examples().stream())
+                        .map(example -> example.place() + ": " + example.what())
+                        .limit(EXAMPLES)
+                        .toList());
+    }
+
+    private static long count(Verdict verdict, Anomaly anomaly) {
+        return verdict.cases().stream()
+                .filter(found -> found.anomaly() == anomaly)
+                .mapToLong(Verdict.Case::count)
+                .sum();
+    }
+}

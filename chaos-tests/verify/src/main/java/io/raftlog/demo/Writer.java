@@ -1,0 +1,105 @@
+package io.raftlog.demo;
+
+import io.raftlog.client.Producer;
+import io.raftlog.client.ProducerRecord;
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.RecordMetadata;
+import io.raftlog.client.Serdes;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the records of a source in order, each with its id in a header, and counts the outcomes.
+ *
+ * <p>{@link #run} is confined to one thread; the counts may be read from any.
+ */
+final class Writer {
+    /** Low enough that writing pauses with the cluster, instead of filling a buffer. */
+    private static final int MOST_IN_FLIGHT = 5_000;
+
+    private static final int MOST_FAILURES = 10_000;
+
+    private final RecordSource source;
+    private final String topic;
+    private final DemoHistory history;
+    private final DemoAckGaps gaps = new DemoAckGaps();
+    private final Semaphore room = new Semaphore(MOST_IN_FLIGHT);
+    private final AtomicLong acknowledged = new AtomicLong();
+    private final AtomicLong duplicates = new AtomicLong();
+    private final AtomicLong failed = new AtomicLong();
+    private volatile @Nullable Throwable firstFailure;
+
+    Writer(RecordSource source, String topic, int partitions) {
+        this.source = source;
+        this.topic = topic;
+        this.history = new DemoHistory(topic, partitions);
+    }
+
+    /** Returns once every record is acknowledged or failed. */
+    void run(RaftlogClient client) throws IOException, InterruptedException {
+        try (Producer<byte[], byte[]> producer =
+                        client.producer(Serdes.bytes(), Serdes.bytes()).build();
+                RecordSource.Reader records = source.open()) {
+            for (DemoRecord next = records.next(); next != null; next = records.next()) {
+                if (failed.get() > MOST_FAILURES) {
+                    throw new IOException("more than " + MOST_FAILURES + " records failed", firstFailure);
+                }
+                room.acquire();
+                send(producer, next);
+            }
+            producer.flush();
+        }
+    }
+
+    private void send(Producer<byte[], byte[]> producer, DemoRecord next) {
+        ProducerRecord<byte[], byte[]> record =
+                ProducerRecord.of(topic, next.key(), next.value()).withHeaders(List.of(DemoHistory.header(next)));
+        history.sending(next);
+        producer.send(record).whenComplete((metadata, failure) -> answered(next, metadata, failure));
+    }
+
+    private void answered(DemoRecord record, @Nullable RecordMetadata metadata, @Nullable Throwable failure) {
+        if (failure != null) {
+            history.failed(record, failure);
+            failed.incrementAndGet();
+            firstFailure = firstFailure == null ? failure : firstFailure;
+        } else if (metadata != null) {
+            history.sent(record, metadata.offset());
+            gaps.acknowledged(metadata.partition(), System.nanoTime());
+            acknowledged.incrementAndGet();
+            if (metadata.duplicate()) {
+                duplicates.incrementAndGet();
+            }
+        }
+        room.release();
+    }
+
+    long acknowledged() {
+        return acknowledged.get();
+    }
+
+    /** Records whose first attempt had been written, but was acknowledged only by a retry. */
+    long duplicates() {
+        return duplicates.get();
+    }
+
+    long failed() {
+        return failed.get();
+    }
+
+    @Nullable
+    Throwable firstFailure() {
+        return firstFailure;
+    }
+
+    DemoHistory history() {
+        return history;
+    }
+
+    DemoAckGaps gaps() {
+        return gaps;
+    }
+}

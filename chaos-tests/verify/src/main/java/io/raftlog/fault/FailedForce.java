@@ -1,0 +1,26 @@
+package io.raftlog.fault;
+
+/** One fsync of a node fails; the node must stop itself. Healing starts it. */
+public record FailedForce(int node) implements NodeFault {
+    @Override
+    public FaultKind kind() {
+        return FaultKind.FSYNC;
+    }
+
+    @Override
+    public void inject(Testbed testbed) {
+        // Only once: a retry would succeed although the data may be lost.
+        testbed.failCalls(node, "fsync,fdatasync:error=EIO:when=1");
+    }
+
+    @Override
+    public void heal(Testbed testbed) {
+        testbed.leaveCallsAlone(node);
+        testbed.startOnMendedDisk(node);
+    }
+
+    @Override
+    public String description() {
+        return "the disk of node " + node + " failing a force";
+    }
+}

@@ -1,0 +1,123 @@
+package io.raftlog.fault;
+
+import io.raftlog.fault.clock.NodeClocks;
+import io.raftlog.fault.disk.LoopDisk;
+import io.raftlog.fault.disk.SystemCallFault;
+import io.raftlog.fault.net.NodeCables;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * The kinds of faults, with their names on the command line.
+ *
+ * <p>Immutable.
+ */
+public enum FaultKind {
+    /** {@code kill -9} of a node, then a start. */
+    KILL("kill"),
+    /** Suspends a process for a while: {@code kill -STOP}, then {@code kill -CONT}. */
+    PAUSE("pause"),
+    /** A graceful stop and start. */
+    RESTART("restart"),
+    /** A graceful stop and start of one node after the other. */
+    ROLLING("rolling"),
+    /** A network partition between a node and the others. */
+    CUT("cut"),
+    /** A network partition in one direction: the node is not heard, or does not hear. */
+    ONE_WAY("one-way"),
+    /** Delays every byte from and to a node. */
+    SLOW("slow"),
+    /** Cuts and restores the links of a node repeatedly. */
+    FLAP("flap"),
+    /** Breaks all connections of a node with the others once. */
+    RESET("reset"),
+    /** Closes connections in one direction and leaves them open in the other. */
+    HALF_CLOSE("half-close"),
+    /** Disconnects a node from the network, for clients, too. */
+    UNPLUG("unplug", Need.CABLES),
+    /** Flips a bit in a log file while the node is down. */
+    BIT_ROT("bit-rot"),
+    /** Truncates a log file while the node is down. */
+    TRUNCATE("truncate"),
+    /** Deletes everything that a node has stored. */
+    WIPE("wipe"),
+    /** Makes an fsync fail. */
+    FSYNC("fsync", Need.TRACING),
+    /** Delays every fsync. */
+    SLOW_DISK("slow-disk", Need.TRACING),
+    /** Fills a disk. */
+    DISK_FULL("disk-full", Need.DISKS),
+    /** Cuts a node's power: data that was not synced is lost. */
+    POWER("power", Need.DISKS),
+    /** Changes the clock of a node. */
+    CLOCK("clock", Need.CLOCKS),
+    /** Moves a replica from one node to another. */
+    MOVE("move", Need.SPARE_NODE);
+
+    /** What some machines or clusters do not have. */
+    private enum Need {
+        NOTHING,
+        TRACING,
+        DISKS,
+        CABLES,
+        CLOCKS,
+        SPARE_NODE
+    }
+
+    private final String label;
+    private final Need need;
+
+    FaultKind(String label) {
+        this(label, Need.NOTHING);
+    }
+
+    FaultKind(String label, Need need) {
+        this.label = label;
+        this.need = need;
+    }
+
+    /** @throws IllegalArgumentException naming the kinds that exist */
+    public static FaultKind parse(String label) {
+        return Arrays.stream(values())
+                .filter(kind -> kind.label.equals(label))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("there is no fault \"" + label + "\"; there are "
+                        + Arrays.stream(values()).map(FaultKind::label).collect(Collectors.joining(", "))));
+    }
+
+    public String label() {
+        return label;
+    }
+
+    /** Why this machine or user cannot inject it, in any cluster; empty if it is possible. May have to try. */
+    public Optional<String> unavailable() {
+        return switch (need) {
+            case NOTHING, SPARE_NODE -> Optional.empty();
+            case TRACING -> SystemCallFault.unavailable();
+            case DISKS -> LoopDisk.unavailable();
+            case CABLES -> NodeCables.unavailable();
+            case CLOCKS -> NodeClocks.unavailable();
+        };
+    }
+
+    /** Whether the nodes need disks of their own. */
+    public boolean needsDisks() {
+        return need == Need.DISKS;
+    }
+
+    /** Whether the nodes need clocks of their own. */
+    public boolean needsClocks() {
+        return need == Need.CLOCKS;
+    }
+
+    /** Whether there must be a node without a replica of some partition. */
+    public boolean needsSpareNode() {
+        return need == Need.SPARE_NODE;
+    }
+
+    /** Whether the nodes need networks of their own. */
+    public boolean needsCables() {
+        return need == Need.CABLES;
+    }
+}

@@ -1,0 +1,34 @@
+package io.raftlog.fault;
+
+import io.raftlog.tools.proxy.LinkCondition;
+import io.raftlog.tools.proxy.Passage;
+import java.time.Duration;
+
+/** Cuts and restores the links of a node repeatedly until healed. */
+public record FlappingLink(int node, Passage passage, Duration cutFor, Duration wholeFor) implements NodeFault {
+    @Override
+    public FaultKind kind() {
+        return FaultKind.FLAP;
+    }
+
+    @Override
+    public void inject(Testbed testbed) {
+        testbed.network()
+                .flap(
+                        testbed.linksOf(node),
+                        new LinkCondition(passage, Duration.ZERO, Duration.ZERO),
+                        cutFor,
+                        wholeFor);
+    }
+
+    @Override
+    public void heal(Testbed testbed) {
+        testbed.network().heal(testbed.linksOf(node));
+    }
+
+    @Override
+    public String description() {
+        return "node " + node + " cut off for " + cutFor.toMillis() + " of every "
+                + cutFor.plus(wholeFor).toMillis() + " ms";
+    }
+}

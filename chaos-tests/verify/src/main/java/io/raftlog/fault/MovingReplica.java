@@ -1,0 +1,125 @@
+package io.raftlog.fault;
+
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.client.admin.Placement;
+import io.raftlog.client.admin.ReplicaMove;
+import io.raftlog.client.admin.ReplicaTarget;
+import io.raftlog.client.admin.Topic;
+import io.raftlog.client.error.RefusedException;
+import io.raftlog.common.Futures;
+import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ErrorCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves a replica away from a node, or to it. This is not a fault by itself, but lets another fault hit a partition
+ * whose members are changing. Needs more nodes than a partition has replicas. Healing waits for the end of the move, or
+ * cancels it.
+ *
+ * @param calledOff whether healing cancels the move if it is not finished
+ * @param seed selects the partition and the other node
+ */
+public record MovingReplica(int node, boolean calledOff, long seed) implements NodeFault {
+    private static final int ANSWER_SECONDS = 30;
+
+    @Override
+    public FaultKind kind() {
+        return FaultKind.MOVE;
+    }
+
+    @Override
+    public void inject(Testbed testbed) {
+        var chance = new Random(seed);
+        while (true) {
+            try {
+                move(testbed, chance);
+                return;
+            } catch (IllegalStateException e) {
+                // Clients may delete the topic after it was chosen.
+                if (!(e.getCause() instanceof ExecutionException failure
+                        && failure.getCause() instanceof RefusedException refused
+                        && refused.code() == ErrorCode.UNKNOWN_TOPIC)) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private void move(Testbed testbed, Random chance) {
+        try (RaftlogClient client = RaftlogClient.connect(testbed.cluster().clientConfig())) {
+            List<ReplicaTarget> possible = answer(client.admin().listTopics()).stream()
+                    .flatMap(topic -> topic.partitions().stream()
+                            .filter(partition -> partition.replicas().size()
+                                    < testbed.nodes().size())
+                            .map(partition -> target(topic, partition, testbed.nodes(), chance)))
+                    .toList();
+            if (possible.isEmpty()) {
+                throw new IllegalStateException("no replica can move: each partition has one on every node");
+            }
+            answer(client.admin()
+                    .placement()
+                    .move(List.of(possible.get(chance.nextInt(possible.size()))), ChangeMode.APPLY));
+        }
+    }
+
+    private ReplicaTarget target(Topic topic, Topic.Partition partition, Set<Integer> nodes, Random chance) {
+        List<Integer> replicas = new ArrayList<>(partition.replicas());
+        if (replicas.contains(node)) {
+            Set<Integer> spare = new TreeSet<>(nodes);
+            spare.removeAll(replicas);
+            replicas.set(replicas.indexOf(node), List.copyOf(spare).get(chance.nextInt(spare.size())));
+        } else {
+            replicas.set(chance.nextInt(replicas.size()), node);
+        }
+        return new ReplicaTarget(new TopicPartition(topic.name(), partition.partition()), replicas);
+    }
+
+    @Override
+    public void heal(Testbed testbed) {
+        if (!calledOff) {
+            return;
+        }
+        try (RaftlogClient client = RaftlogClient.connect(testbed.cluster().clientConfig())) {
+            Placement placement = client.admin().placement();
+            for (ReplicaMove move : answer(placement.describe()).moves()) {
+                // If it is too late to cancel the move, its end is waited for.
+                answer(placement.cancelMove(move.partition()).exceptionally(MovingReplica::refused));
+            }
+        }
+    }
+
+    private static @Nullable Void refused(Throwable failure) {
+        Throwable cause = Futures.cause(failure);
+        if (cause instanceof RefusedException) {
+            return null;
+        }
+        throw new CompletionException(cause);
+    }
+
+    private static <T> T answer(CompletableFuture<T> answer) {
+        try {
+            return answer.get(ANSWER_SECONDS, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted", e);
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IllegalStateException("the cluster does not move a replica: " + e, e);
+        }
+    }
+
+    @Override
+    public String description() {
+        return "a replica moving to or from node " + node + (calledOff ? ", then cancelled" : "");
+    }
+}

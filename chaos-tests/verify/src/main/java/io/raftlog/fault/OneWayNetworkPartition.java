@@ -1,0 +1,54 @@
+package io.raftlog.fault;
+
+import io.raftlog.tools.proxy.Direction;
+import io.raftlog.tools.proxy.LinkCondition;
+import io.raftlog.tools.proxy.Passage;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Cuts the links between a node and the others in one direction. */
+public record OneWayNetworkPartition(int node, Way way, Passage passage) implements NodeFault {
+    /** The direction that is cut. */
+    public enum Way {
+        /** The others do not receive what the node sends. */
+        MUTE,
+        /** The node does not receive what the others send. */
+        DEAF
+    }
+
+    public OneWayNetworkPartition {
+        if (passage == Passage.OPEN) {
+            throw new IllegalArgumentException("a cut that lets everything pass");
+        }
+    }
+
+    @Override
+    public FaultKind kind() {
+        return FaultKind.ONE_WAY;
+    }
+
+    @Override
+    public void inject(Testbed testbed) {
+        testbed.network().set(directions(testbed), new LinkCondition(passage, Duration.ZERO, Duration.ZERO));
+    }
+
+    @Override
+    public void heal(Testbed testbed) {
+        testbed.network().heal(directions(testbed));
+    }
+
+    private Set<Direction> directions(Testbed testbed) {
+        return testbed.othersThan(node).stream()
+                .map(other -> new Direction(node, other))
+                .map(out -> way == Way.MUTE ? out : out.reversed())
+                .collect(Collectors.toSet());
+    }
+
+    @Override
+    public String description() {
+        return "node " + node + " " + way.name().toLowerCase(Locale.ROOT) + ", bytes "
+                + passage.name().toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,28 @@
+package io.raftlog.fault;
+
+/**
+ * Disconnects a node from the network: all packets are lost, also those of clients, and new connections hang. Unlike
+ * with a {@link NetworkPartition}, connections do not even break: TCP continues with them afterwards unless one side
+ * has given up.
+ */
+public record PulledCable(int node) implements NodeFault {
+    @Override
+    public FaultKind kind() {
+        return FaultKind.UNPLUG;
+    }
+
+    @Override
+    public void inject(Testbed testbed) {
+        testbed.cables().pull(node);
+    }
+
+    @Override
+    public void heal(Testbed testbed) {
+        testbed.cables().plug(node);
+    }
+
+    @Override
+    public String description() {
+        return "the cable of node " + node + " pulled";
+    }
+}

@@ -1,0 +1,50 @@
+package io.raftlog.fault;
+
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * A graceful stop and start of one node after the other, as in an upgrade. The next one follows as soon as the last one
+ * serves again. In a test of upgrades each one comes back in the other version.
+ */
+public record RollingRestart(List<Integer> order) implements Fault {
+    public RollingRestart {
+        order = List.copyOf(order);
+    }
+
+    @Override
+    public FaultKind kind() {
+        return FaultKind.ROLLING;
+    }
+
+    @Override
+    public Set<Integer> nodes() {
+        return new TreeSet<>(order);
+    }
+
+    @Override
+    public int brokenAtOnce() {
+        return 1;
+    }
+
+    @Override
+    public boolean lasts() {
+        return false;
+    }
+
+    @Override
+    public void inject(Testbed testbed) {
+        order.forEach(testbed::restartInTurn);
+    }
+
+    @Override
+    public void heal(Testbed testbed) {
+        order.forEach(testbed::startIfStopped);
+    }
+
+    @Override
+    public String description() {
+        return "restart of nodes " + order + ", one after the other";
+    }
+}

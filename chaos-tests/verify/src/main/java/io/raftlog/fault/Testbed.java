@@ -1,0 +1,247 @@
+package io.raftlog.fault;
+
+import io.raftlog.broker.halt.HaltNotes;
+import io.raftlog.fault.clock.NodeClocks;
+import io.raftlog.fault.disk.LoopDisk;
+import io.raftlog.fault.disk.NodeDisks;
+import io.raftlog.fault.disk.SystemCallFault;
+import io.raftlog.fault.net.NodeCables;
+import io.raftlog.tools.cluster.LocalCluster;
+import io.raftlog.tools.cluster.LocalCluster.NodeReport;
+import io.raftlog.tools.cluster.LocalCluster.NodeState;
+import io.raftlog.tools.proxy.Direction;
+import io.raftlog.tools.proxy.ProxiedNetwork;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+
+/**
+ * A local cluster whose network, disks and clocks can be broken.
+ *
+ * <p>Thread-safe if concurrent faults affect different nodes.
+ */
+public final class Testbed implements AutoCloseable {
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
+
+    private static final Duration STOP_PATIENCE = Duration.ofSeconds(5);
+    private static final Duration LOOK_AGAIN = Duration.ofMillis(50);
+    private static final long DISK_BYTES = 1L << 30;
+
+    private final LocalCluster cluster;
+    private final ProxiedNetwork network;
+    private final NodeDisks disks;
+    private final NodeCables cables;
+    private volatile Optional<Path> otherVersion = Optional.empty();
+    private volatile NodeClocks clocks = NodeClocks.NONE;
+    private final Map<Integer, SystemCallFault> callFaults = new ConcurrentHashMap<>();
+
+    private Testbed(LocalCluster cluster, ProxiedNetwork network, NodeDisks disks, NodeCables cables) {
+        this.cluster = cluster;
+        this.network = network;
+        this.disks = disks;
+        this.cables = cables;
+    }
+
+    /**
+     * Creates the network. The nodes use it from their next start on. Closing it breaks their connections: a cluster
+     * that is to continue must be reconfigured and restarted.
+     */
+    public static Testbed of(LocalCluster cluster, long seed) {
+        return of(cluster, seed, NodeDisks.NONE, NodeCables.NONE);
+    }
+
+    /** Like {@link #of}, for nodes that run at the ends of these cables. The testbed closes the cables. */
+    public static Testbed withCables(LocalCluster cluster, long seed, NodeCables cables) {
+        return of(cluster, seed, NodeDisks.NONE, cables);
+    }
+
+    /**
+     * Like {@link #withCables}, with a disk of its own for each node. The nodes must never have been started.
+     *
+     * @param images a new directory for the contents of the disks
+     */
+    public static Testbed withDisks(LocalCluster cluster, long seed, Path images, NodeCables cables) {
+        Map<Integer, Path> data = cluster.nodes().stream().collect(Collectors.toMap(NodeReport::id, NodeReport::data));
+        NodeDisks disks = NodeDisks.mountedAt(data, images, DISK_BYTES);
+        try {
+            return of(cluster, seed, disks, cables);
+        } catch (RuntimeException e) {
+            disks.close();
+            disks.delete();
+            throw e;
+        }
+    }
+
+    private static Testbed of(LocalCluster cluster, long seed, NodeDisks disks, NodeCables cables) {
+        ProxiedNetwork network = ProxiedNetwork.of(cluster, cables.host().orElse(LocalCluster.HOST), seed);
+        return new Testbed(cluster, network, disks, cables);
+    }
+
+    public LocalCluster cluster() {
+        return cluster;
+    }
+
+    public ProxiedNetwork network() {
+        return network;
+    }
+
+    public Set<Integer> nodes() {
+        return network.nodes();
+    }
+
+    Set<Integer> othersThan(int node) {
+        Set<Integer> others = new TreeSet<>(nodes());
+        others.remove(node);
+        return others;
+    }
+
+    /** The links between a node and the others, both ways. */
+    public Set<Direction> linksOf(int node) {
+        return Direction.around(node, othersThan(node));
+    }
+
+    NodeReport node(int id) {
+        return cluster.node(id);
+    }
+
+    void kill(int node) {
+        if (node(node).state() != NodeState.STOPPED) {
+            cluster.kill(node);
+        }
+    }
+
+    /** Starts the node if it does not run, and waits until it serves. */
+    void startIfStopped(int node) {
+        if (node(node).state() == NodeState.STOPPED) {
+            cluster.startNode(node, START_TIMEOUT, ready -> {});
+        }
+    }
+
+    /**
+     * Starts a node whose disk was broken and is repaired. The node may be about to stop itself, so waits a little for
+     * that. Repeated disk failures would keep the node down, so it is told that the disk was repaired, as an operator
+     * would do.
+     */
+    void startOnMendedDisk(int node) {
+        awaitStop(node);
+        if (node(node).state() == NodeState.STOPPED) {
+            try {
+                HaltNotes.forget(node(node).data());
+            } catch (IOException e) {
+                throw new UncheckedIOException("cannot have node " + node + " forget that its disk was broken", e);
+            }
+        }
+        startIfStopped(node);
+    }
+
+    private void awaitStop(int node) {
+        long until = System.nanoTime() + STOP_PATIENCE.toNanos();
+        try {
+            while (node(node).state() != NodeState.STOPPED && System.nanoTime() - until < 0) {
+                Thread.sleep(LOOK_AGAIN.toMillis());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    NodeDisks disks() {
+        return disks;
+    }
+
+    NodeCables cables() {
+        return cables;
+    }
+
+    /** Gives the nodes adjustable clocks, from their next start on. */
+    public void fitClocks() {
+        clocks = NodeClocks.fittedTo(cluster.nodes().stream()
+                .collect(Collectors.toMap(NodeReport::id, node -> cluster.preloadOf(node.id()))));
+    }
+
+    NodeClocks clocks() {
+        return clocks;
+    }
+
+    /** Makes system calls of the node's process fail or take longer, until {@link #leaveCallsAlone}. */
+    void failCalls(int node, String fault) {
+        node(node).pid().ifPresent(pid -> callFaults.put(node, SystemCallFault.inject(pid, fault)));
+    }
+
+    void leaveCallsAlone(int node) {
+        SystemCallFault fault = callFaults.remove(node);
+        if (fault != null) {
+            fault.close();
+        }
+    }
+
+    /** From now on each rolling restart changes the nodes to this distribution, and those that run it to this version. */
+    public void swapWith(Path distribution) {
+        otherVersion = Optional.of(distribution);
+    }
+
+    /** Restarts a node, in the other version if there is one. */
+    void restartInTurn(int node) {
+        otherVersion.ifPresent(
+                other -> cluster.run(node, cluster.runsThisVersion(node) ? otherVersion : Optional.empty()));
+        restart(node);
+    }
+
+    void restart(int node) {
+        cluster.restart(node, START_TIMEOUT, ready -> {});
+    }
+
+    /** Restores the network, frees disk space, and starts or resumes every node. */
+    public void healAll() {
+        network.healAll();
+        cables.plugAll();
+        clocks.reset();
+        nodes().forEach(this::leaveCallsAlone);
+        disks.all().forEach(LoopDisk::empty);
+        cluster.resumeAll();
+        cluster.start(START_TIMEOUT, ready -> {});
+    }
+
+    /** Stops and starts all nodes gracefully, at the same time. */
+    public void restartAll() {
+        cluster.stop();
+        cluster.start(START_TIMEOUT, ready -> {});
+    }
+
+    /**
+     * Kills the nodes and deletes all files. May be called at any time, even while other threads start nodes or inject
+     * faults: their next operation fails.
+     */
+    public void destroy() {
+        closeAfter(cluster::end);
+        cluster.destroy();
+        disks.delete();
+    }
+
+    /** Nodes with disks or networks of their own are stopped. */
+    @Override
+    public void close() {
+        closeAfter(() -> {
+            if (!disks.all().isEmpty() || !cables.places().isEmpty()) {
+                cluster.stop();
+            }
+        });
+    }
+
+    /** Continues after failures, because mounts and namespaces would outlive this process. */
+    private void closeAfter(Runnable ending) {
+        try (network;
+                cables;
+                disks) {
+            nodes().forEach(this::leaveCallsAlone);
+            ending.run();
+        }
+    }
+}

@@ -1,0 +1,124 @@
+package io.raftlog.fault.clock;
+
+import io.raftlog.fault.system.SystemTool;
+import io.raftlog.tools.cluster.NodePreload;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * The clock of each node, which can be set relative to the machine's. A small library, built with the machine's C
+ * compiler, is loaded before the C library and adds an offset; {@link #unavailable} says what is missing. Only the wall
+ * clock changes, not the monotonic one, so timeouts are not affected.
+ *
+ * <p>Thread-safe for different nodes.
+ */
+public final class NodeClocks {
+    /** The nodes use the machine's clock. */
+    public static final NodeClocks NONE = new NodeClocks(Map.of());
+
+    private static final String SOURCE = "clock.c";
+    private static final List<String> COMPILER = List.of("cc", "-shared", "-fPIC", "-O2", "-o");
+    private static final Duration TRIED = Duration.ofDays(400);
+
+    private final Map<Integer, NodePreload> nodes;
+
+    private NodeClocks(Map<Integer, NodePreload> nodes) {
+        this.nodes = nodes;
+    }
+
+    /** Why clocks cannot be set on this machine; empty if they can. Tried once. */
+    public static Optional<String> unavailable() {
+        return Probe.UNAVAILABLE;
+    }
+
+    private static final class Probe {
+        static final Optional<String> UNAVAILABLE = findOut();
+    }
+
+    private static Optional<String> findOut() {
+        if (!SystemTool.isThere(COMPILER.get(0))) {
+            return Optional.of("no C compiler (cc) is installed, which would make a clock for a node");
+        }
+        try {
+            Path folder = Files.createTempDirectory("raftlog-clock");
+            var tried = new NodePreload(folder);
+            try {
+                long before = secondsBy(tried);
+                fit(tried);
+                set(tried, TRIED);
+                boolean jumped = secondsBy(tried) - before >= TRIED.toSeconds();
+                return jumped ? Optional.empty() : Optional.of("a preloaded library does not change a process's clock");
+            } finally {
+                tried.delete();
+                Files.deleteIfExists(folder);
+            }
+        } catch (IOException | UncheckedIOException | NumberFormatException e) {
+            // If preloading fails, the program may print an error instead of the time.
+            return Optional.of("no clock can be made for a node: " + e.getMessage());
+        }
+    }
+
+    /** The clock of a process that is started like a node. */
+    private static long secondsBy(NodePreload preload) {
+        return Long.parseLong(SystemTool.run(preload.environment(), List.of("date", "+%s")));
+    }
+
+    /** Gives each of these nodes a clock from its next start on. It shows the machine's time at first. */
+    public static NodeClocks fittedTo(Map<Integer, NodePreload> nodes) {
+        nodes.values().forEach(NodeClocks::fit);
+        return new NodeClocks(Map.copyOf(nodes));
+    }
+
+    private static void fit(NodePreload preload) {
+        try (InputStream text = NodeClocks.class.getResourceAsStream(SOURCE)) {
+            Files.createDirectories(preload.folder());
+            Files.write(preload.source(), Objects.requireNonNull(text, SOURCE).readAllBytes());
+            set(preload, Duration.ZERO);
+            List<String> command = new ArrayList<>(COMPILER);
+            command.addAll(
+                    List.of(preload.library().toString(), preload.source().toString(), "-ldl"));
+            SystemTool.run(command);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot make a clock in " + preload.folder(), e);
+        }
+    }
+
+    /** Sets the node's clock to the machine's time plus this duration. */
+    public void set(int node, Duration ahead) {
+        NodePreload preload = nodes.get(node);
+        if (preload == null) {
+            throw new IllegalStateException("node " + node + " has no clock of its own");
+        }
+        set(preload, ahead);
+    }
+
+    /** Sets all clocks to the machine's time. */
+    public void reset() {
+        nodes.keySet().forEach(node -> set(node, Duration.ZERO));
+    }
+
+    /** A single write of eight bytes, because running processes have mapped the file. */
+    private static void set(NodePreload preload, Duration ahead) {
+        ByteBuffer nanos = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.nativeOrder());
+        nanos.putLong(ahead.toNanos()).flip();
+        try (FileChannel file =
+                FileChannel.open(preload.clock(), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            file.write(nanos, 0);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot set " + preload.clock(), e);
+        }
+    }
+}

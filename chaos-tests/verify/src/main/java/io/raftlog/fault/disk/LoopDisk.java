@@ -1,0 +1,191 @@
+package io.raftlog.fault.disk;
+
+import io.raftlog.fault.system.SystemTool;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A file system in a file, on which a power cut can be simulated: data that was not synced is lost. Needs root, loop
+ * devices, ext4, and Python for one ioctl; {@link #unavailable} says what is missing.
+ *
+ * <p>Confined to one thread, except for {@link #close}.
+ */
+public final class LoopDisk implements AutoCloseable {
+    /**
+     * {@code EXT4_IOC_SHUTDOWN} with {@code EXT4_GOING_FLAGS_NOLOGFLUSH}: immediately, and without writing the journal.
+     */
+    private static final String CUT = """
+            import fcntl, os, struct, sys
+            for fd in [os.open(path, os.O_RDONLY) for path in sys.argv[1:]]:
+                fcntl.ioctl(fd, 0x8004587D, struct.pack('I', 2))
+            """;
+
+    private static final List<String> PROGRAMS = List.of("mkfs.ext4", "mount", "umount", "fallocate", "python3");
+    /** The last part, which the file system may need for itself, is filled in small steps. */
+    private static final long FILLED_SLOWLY_BYTES = 8 << 20;
+
+    private final Path image;
+    private final Path mountPoint;
+    private boolean mounted;
+    private boolean closed;
+
+    LoopDisk(Path image, Path mountPoint) {
+        this.image = image;
+        this.mountPoint = mountPoint;
+    }
+
+    /** Why there can be no such disks on this machine; empty if there can. Tried once. */
+    public static Optional<String> unavailable() {
+        return Probe.UNAVAILABLE;
+    }
+
+    private static final class Probe {
+        static final Optional<String> UNAVAILABLE = findOut();
+    }
+
+    private static Optional<String> findOut() {
+        Optional<String> missing = SystemTool.missingFor("mounting", PROGRAMS);
+        if (missing.isPresent()) {
+            return missing;
+        }
+        try {
+            Path folder = Files.createTempDirectory("raftlog-loop");
+            LoopDisk probe = new LoopDisk(folder.resolve("image"), folder.resolve("mounted"));
+            try (probe) {
+                probe.format(8 << 20);
+                probe.mount();
+                cutPower(List.of(probe));
+            } finally {
+                Files.deleteIfExists(probe.image);
+                Files.deleteIfExists(probe.mountPoint);
+                Files.deleteIfExists(folder);
+            }
+            return Optional.empty();
+        } catch (IOException | UncheckedIOException e) {
+            return Optional.of("no ext4 in a file can be mounted and cut off: " + e.getMessage());
+        }
+    }
+
+    /** Creates an empty disk and mounts it. */
+    public static LoopDisk create(Path image, Path mountPoint, long bytes) {
+        LoopDisk disk = new LoopDisk(image, mountPoint);
+        disk.make(bytes);
+        return disk;
+    }
+
+    /** Creates an empty file system and mounts it. */
+    void make(long bytes) {
+        format(bytes);
+        mount();
+    }
+
+    private void format(long bytes) {
+        try {
+            Files.createDirectories(image.toAbsolutePath().getParent());
+            Files.createDirectories(mountPoint);
+            try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
+                file.setLength(bytes);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        SystemTool.run("mkfs.ext4", "-q", "-F", "-m", "0", image.toString());
+    }
+
+    /** The file that contains the file system. */
+    Path image() {
+        return image;
+    }
+
+    public Path mountPoint() {
+        return mountPoint;
+    }
+
+    /** Mounts the disk. The journal is written rarely, so that a power cut loses as much as possible. */
+    public synchronized void mount() {
+        if (closed) {
+            throw new IllegalStateException(mountPoint + " is taken out for good");
+        }
+        SystemTool.run("mount", "-o", "loop,commit=300", image.toString(), mountPoint.toString());
+        mounted = true;
+    }
+
+    /** Unmounts the disk; no file on it may be open. */
+    public synchronized void unmount() {
+        if (mounted) {
+            SystemTool.run("umount", mountPoint.toString());
+            mounted = false;
+        }
+    }
+
+    /** Cuts the power of all these disks at the same moment. All later accesses fail. */
+    public static void cutPower(List<LoopDisk> disks) {
+        List<String> command = new ArrayList<>(List.of("python3", "-c", CUT));
+        disks.forEach(disk -> command.add(disk.mountPoint.toString()));
+        SystemTool.run(command);
+    }
+
+    /** The free space in bytes. */
+    public long free() {
+        try {
+            return Files.getFileStore(mountPoint).getUsableSpace();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Fills the disk until this many bytes are free. */
+    public void fillTo(long freeBytes) {
+        Path filler = mountPoint.resolve("filler");
+        long atOnce = free() - freeBytes - FILLED_SLOWLY_BYTES;
+        if (atOnce > 0) {
+            // Allocates space without writing, so the image does not grow.
+            SystemTool.run("fallocate", "-o", "" + sizeOf(filler), "-l", "" + atOnce, filler.toString());
+        }
+        byte[] block = new byte[1 << 16];
+        try (RandomAccessFile file = new RandomAccessFile(filler.toFile(), "rw")) {
+            file.seek(file.length());
+            for (long left = free() - freeBytes; left > 0; left = free() - freeBytes) {
+                file.write(block, 0, (int) Math.min(block.length, left));
+            }
+        } catch (IOException full) {
+            // The disk is full.
+            return;
+        }
+    }
+
+    private static long sizeOf(Path file) {
+        return file.toFile().length();
+    }
+
+    /** Deletes the file that {@link #fillTo} created. */
+    public void empty() {
+        delete("filler");
+    }
+
+    /** Deletes the space that a node reserves for a full disk. */
+    public void deleteBallast() {
+        delete("ballast");
+    }
+
+    private void delete(String name) {
+        try {
+            Files.deleteIfExists(mountPoint.resolve(name));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Unmounts the disk for good, even if another thread is about to mount it. */
+    @Override
+    public synchronized void close() {
+        closed = true;
+        unmount();
+    }
+}

@@ -1,0 +1,97 @@
+package io.raftlog.fault.system;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.raftlog.common.DaemonThreads;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Runs programs of the operating system. */
+public final class SystemTool {
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+
+    private SystemTool() {}
+
+    public static boolean isThere(String program) {
+        return Arrays.stream(System.getenv().getOrDefault("PATH", "").split(":"))
+                .anyMatch(folder -> Files.isExecutable(Path.of(folder, program)));
+    }
+
+    /** Why something that needs root and these programs is not possible; empty if it is. */
+    public static Optional<String> missingFor(String what, List<String> programs) {
+        String user = System.getProperty("user.name");
+        return "root".equals(user)
+                ? programs.stream()
+                        .filter(program -> !isThere(program))
+                        .findFirst()
+                        .map(program -> program + " is not installed")
+                : Optional.of(what + " takes root, this is " + user);
+    }
+
+    /** Returns the program's output; throws if it failed. */
+    public static String run(String... command) {
+        return run(List.of(command));
+    }
+
+    public static String run(List<String> command) {
+        return run(Map.of(), command);
+    }
+
+    /** @param environment variables to add to those of this process */
+    public static String run(Map<String, String> environment, List<String> command) {
+        return run(LIMIT, environment, command);
+    }
+
+    /** @param limit after which the program is killed, and this throws */
+    static String run(Duration limit, Map<String, String> environment, List<String> command) {
+        var builder = new ProcessBuilder(command).redirectErrorStream(true);
+        builder.environment().putAll(environment);
+        try {
+            Process process = builder.start();
+            try {
+                return printedBy(process, limit, String.join(" ", command));
+            } finally {
+                process.destroyForcibly();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted", e);
+        }
+    }
+
+    private static String printedBy(Process process, Duration limit, String command)
+            throws IOException, InterruptedException {
+        long until = System.nanoTime() + limit.toNanos();
+        process.getOutputStream().close();
+        // On another thread, because reading the output of a hanging program would hang, too.
+        var printed = new FutureTask<>(() -> new String(process.getInputStream().readAllBytes(), UTF_8).strip());
+        DaemonThreads.start("output of " + command, printed);
+        try {
+            String text = printed.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+            if (!process.waitFor(until - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+                throw new TimeoutException();
+            }
+            if (process.exitValue() != 0) {
+                throw new IOException(command + ": " + text);
+            }
+            return text;
+        } catch (TimeoutException e) {
+            throw new IOException(command + " did not end within " + limit.toSeconds() + " s", e);
+        } catch (ExecutionException e) {
+            throw new IOException(command + ": " + e.getCause(), e);
+        }
+    }
+}

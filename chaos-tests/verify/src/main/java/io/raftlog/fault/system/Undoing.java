@@ -1,0 +1,26 @@
+package io.raftlog.fault.system;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** Runs several clean-up steps, of which some may fail. */
+public final class Undoing {
+    private Undoing() {}
+
+    /** Runs all steps, even after a failure; then throws the first failure. */
+    public static void all(List<Runnable> steps) {
+        List<RuntimeException> failures = new ArrayList<>();
+        for (Runnable step : steps) {
+            try {
+                step.run();
+            } catch (RuntimeException e) {
+                failures.add(e);
+            }
+        }
+        if (!failures.isEmpty()) {
+            RuntimeException first = failures.get(0);
+            failures.stream().skip(1).forEach(first::addSuppressed);
+            throw first;
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package io.raftlog.verify;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Counts acknowledged sends per second, and measures the longest time without any.
+ *
+ * <p>Thread-safe.
+ */
+final class AckRate {
+    /**
+     * One second.
+     *
+     * @param unknown operations that ended in it with an unknown outcome
+     */
+    record Second(int acknowledged, int unknown) {
+        static final Second NOTHING = new Second(0, 0);
+    }
+
+    private final long beganNanos;
+    private final List<Second> seconds = new ArrayList<>();
+    private long lastNanos;
+    private long longestGapNanos;
+    private boolean any;
+
+    AckRate(long beganNanos) {
+        this.beganNanos = beganNanos;
+    }
+
+    synchronized void acknowledged(long nanos) {
+        Second now = at(nanos);
+        put(nanos, new Second(now.acknowledged() + 1, now.unknown()));
+        if (any) {
+            longestGapNanos = Math.max(longestGapNanos, nanos - lastNanos);
+        }
+        any = true;
+        lastNanos = nanos;
+    }
+
+    synchronized void doubtful(long nanos) {
+        Second now = at(nanos);
+        put(nanos, new Second(now.acknowledged(), now.unknown() + 1));
+    }
+
+    /** A valid send ended without an acknowledgement. */
+    synchronized void unacknowledged(long nanos) {
+        if (any) {
+            longestGapNanos = Math.max(longestGapNanos, nanos - lastNanos);
+        }
+    }
+
+    /** The longest time between acknowledgements, or from the last one to a send that ended without any. */
+    synchronized Duration longestGap() {
+        return Duration.ofNanos(longestGapNanos);
+    }
+
+    synchronized List<Second> seconds() {
+        return List.copyOf(seconds);
+    }
+
+    private Second at(long nanos) {
+        int second = second(nanos);
+        while (seconds.size() <= second) {
+            seconds.add(Second.NOTHING);
+        }
+        return seconds.get(second);
+    }
+
+    private void put(long nanos, Second second) {
+        seconds.set(second(nanos), second);
+    }
+
+    private int second(long nanos) {
+        return (int) Math.max(0, TimeUnit.NANOSECONDS.toSeconds(nanos - beganNanos));
+    }
+}

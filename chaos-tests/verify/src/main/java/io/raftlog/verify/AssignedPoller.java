@@ -1,0 +1,87 @@
+package io.raftlog.verify;
+
+import io.raftlog.client.error.RaftlogException;
+import io.raftlog.history.Details;
+import io.raftlog.model.TopicPartition;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.IntStream;
+
+/**
+ * A consumer that reads all partitions, some from their beginning. After a while it is replaced by another one with new
+ * positions.
+ *
+ * <p>Confined to its thread.
+ */
+final class AssignedPoller implements Client {
+    private static final Duration POLL = Duration.ofMillis(200);
+    private static final int MOST_POLLS = 200;
+    /** How far before the end a new consumer begins at most. */
+    private static final int MOST_BEHIND = 300;
+
+    private final int number;
+    private final ClientLibrary clients;
+    private final WorkloadPlan plan;
+    private final Journal journal;
+    private final Stop stop;
+    private final Random chance;
+    private boolean first = true;
+
+    AssignedPoller(int number, ClientLibrary clients, WorkloadPlan plan, Journal journal, Stop stop) {
+        this.number = number;
+        this.clients = clients;
+        this.plan = plan;
+        this.journal = journal;
+        this.stop = stop;
+        this.chance = new Random(plan.seed() * 37 + number);
+    }
+
+    @Override
+    public String name() {
+        return "poller-" + number;
+    }
+
+    @Override
+    public void life() {
+        List<TopicPartition> partitions = IntStream.range(0, plan.partitions())
+                .mapToObj(partition -> new TopicPartition(plan.topic(), partition))
+                .toList();
+        try (RecordReader reader = clients.reader()) {
+            long process = journal.newProcess();
+            reader.assign(positions(reader, partitions));
+            int polls = 1 + chance.nextInt(MOST_POLLS);
+            for (int i = 0; i < polls && !stop.requested(); i++) {
+                if (!poll(reader, process)) {
+                    return;
+                }
+            }
+        }
+    }
+
+    private Map<TopicPartition, Long> positions(RecordReader reader, List<TopicPartition> partitions) {
+        Map<TopicPartition, Long> positions = new LinkedHashMap<>();
+        partitions.forEach(partition -> positions.put(partition, 0L));
+        if (!first) {
+            positions.putAll(reader.endOffsets(partitions));
+            positions.replaceAll((partition, end) -> Math.max(0, end - chance.nextInt(MOST_BEHIND)));
+        }
+        first = false;
+        return positions;
+    }
+
+    /** Returns whether the process may continue. */
+    private boolean poll(RecordReader reader, long process) {
+        journal.recorder().invoke(process, "poll", Journal.polling(), Details.NONE);
+        try {
+            List<ReadRecord> records = reader.poll(POLL);
+            journal.recorder().ok(process, "poll", Journal.polled(records), Details.NONE);
+            journal.tally().succeeded(records.size());
+            return true;
+        } catch (RaftlogException e) {
+            return !journal.failed(process, "poll", Journal.polling(), Details.NONE, e);
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package io.raftlog.verify;
+
+import io.raftlog.checker.Checker;
+import io.raftlog.checker.Finding;
+import io.raftlog.checker.Settings;
+import io.raftlog.checker.Verdict;
+import io.raftlog.history.HistoryReader;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tools.cli.output.Json;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * The checker's verdict on a history.
+ *
+ * <p>Immutable.
+ *
+ * @param verdict {@code valid}, {@code invalid} or {@code unknown}
+ * @param anomalies the number of each anomaly, root causes first
+ * @param examples the first few of each, as text; also what could not be decided
+ */
+record CheckerResult(String verdict, Map<String, Long> anomalies, List<String> examples) {
+    /**
+     * The limit while a majority is healthy: two elections by Raft's timeouts, which failover elections normally avoid,
+     * and some reserve.
+     */
+    private static final Duration LONGEST_GAP = Duration.ofSeconds(15);
+
+    private static final int EXAMPLES_EACH = 3;
+
+    /** Errors that clients must never get, however bad the network is. */
+    private static final Set<ErrorCode> NEVER = Set.of(
+            ErrorCode.INTERNAL,
+            ErrorCode.INVALID_REQUEST,
+            ErrorCode.OFFSET_OUT_OF_RANGE,
+            ErrorCode.CORRUPT_BATCH,
+            ErrorCode.UNSUPPORTED_BATCH,
+            ErrorCode.INVALID_RECORD,
+            ErrorCode.OUT_OF_ORDER_SEQUENCE,
+            ErrorCode.UNKNOWN_PRODUCER,
+            ErrorCode.STALE_PRODUCER_EPOCH,
+            ErrorCode.STORAGE_FAILED,
+            ErrorCode.DECODING_FAILED,
+            ErrorCode.OFFSET_BEYOND_END,
+            ErrorCode.OFFSET_WOULD_GO_BACK);
+
+    /** @param config the checker's settings in its JSON format */
+    static CheckerResult of(Path history, String config) throws IOException {
+        Verdict verdict = Checker.check(HistoryReader.read(history), Settings.parse(config));
+        Map<String, Long> anomalies = new LinkedHashMap<>();
+        List<String> examples = new ArrayList<>();
+        for (Verdict.Case found : verdict.cases()) {
+            anomalies.put(found.anomaly().label(), found.count());
+            found.examples().stream()
+                    .limit(EXAMPLES_EACH)
+                    .map(CheckerResult::text)
+                    .forEach(examples::add);
+        }
+        examples.addAll(verdict.undecided());
+        return new CheckerResult(verdict.outcome().name().toLowerCase(Locale.ROOT), anomalies, examples);
+    }
+
+    /**
+     * The checker's settings for a run, a JSON object.
+     *
+     * @param group the consumer group whose deliveries are checked
+     */
+    static String config(String group) {
+        Map<String, Object> config = new LinkedHashMap<>();
+        config.put("max_gap", LONGEST_GAP.toNanos());
+        config.put("group_check", group);
+        config.put("known_errors", names(code -> !NEVER.contains(code)));
+        config.put("unavailable_errors", names(ErrorCode::retriable));
+        return Json.indented(config);
+    }
+
+    private static List<String> names(Predicate<ErrorCode> which) {
+        return Arrays.stream(ErrorCode.values())
+                .filter(which)
+                .map(ErrorCode::name)
+                .sorted()
+                .toList();
+    }
+
+    private static String text(Finding finding) {
+        String events = finding.events().stream().map(event -> event.title()).collect(Collectors.joining(", "));
+        return finding.anomaly().label() + " " + finding.place() + ": " + finding.what() + " (" + events + ")";
+    }
+}

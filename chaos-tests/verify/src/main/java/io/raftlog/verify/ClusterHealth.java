@@ -1,0 +1,16 @@
+package io.raftlog.verify;
+
+import java.util.List;
+
+/** Confined to one thread. */
+public interface ClusterHealth extends AutoCloseable {
+    /**
+     * What has not recovered yet; empty if everything has.
+     *
+     * @param quiet whether there are no writes: then replicas must be equal, not only close behind
+     */
+    List<String> notRecovered(boolean quiet) throws InterruptedException;
+
+    @Override
+    void close();
+}

@@ -1,0 +1,162 @@
+package io.raftlog.verify;
+
+import io.raftlog.client.RebalanceListener;
+import io.raftlog.client.error.RaftlogException;
+import io.raftlog.history.Details;
+import io.raftlog.history.EventPayload;
+import io.raftlog.model.TopicPartition;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * One group member, from joining to leaving. It commits the records that it was given, and reads committed offsets. It
+ * is two processes of the history, one that polls, and one that joins, leaves and commits, because partitions are
+ * assigned and revoked during a poll.
+ *
+ * <p>Confined to one thread.
+ */
+final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
+    private static final Duration POLL = Duration.ofMillis(200);
+
+    private final String group;
+    private final Journal journal;
+    private final long polling;
+    private final long belonging;
+    private final RecordReader reader;
+    /** For each partition that is held and had records since the last commit: the offset after the last one. */
+    private final Map<TopicPartition, Long> uncommitted = new HashMap<>();
+
+    private final Set<TopicPartition> held = new HashSet<>();
+    private final Set<String> moved = new TreeSet<>();
+
+    GroupWorkloadMember(ClientLibrary clients, WorkloadPlan plan, Journal journal) {
+        this.group = plan.group();
+        this.journal = journal;
+        this.polling = journal.newProcess();
+        this.belonging = journal.newProcess();
+        this.reader = clients.member(group, plan.topic(), this);
+    }
+
+    /** Returns whether the process may continue, like the methods below. */
+    boolean poll() {
+        moved.clear();
+        journal.recorder().invoke(polling, "poll", Journal.polling(), group());
+        try {
+            List<ReadRecord> records = reader.poll(POLL);
+            for (ReadRecord record : records) {
+                uncommitted.put(record.topicPartition(), record.offset() + 1);
+            }
+            Details details = moved.isEmpty() ? group() : group().with("rebalance", List.copyOf(moved));
+            journal.recorder().ok(polling, "poll", Journal.polled(records), details);
+            journal.tally().succeeded(records.size());
+            return true;
+        } catch (RaftlogException e) {
+            return !journal.failed(polling, "poll", Journal.polling(), group(), e);
+        }
+    }
+
+    /** One request per partition: after a refusal for one, the outcome for the others would be unclear. */
+    boolean commit() {
+        for (TopicPartition partition : List.copyOf(uncommitted.keySet())) {
+            Map<TopicPartition, Long> next = Map.of(partition, uncommitted.remove(partition));
+            EventPayload asked = Journal.offsets(next);
+            Details details = committing(group, reader.epoch());
+            journal.recorder().invoke(belonging, "commit", asked, details);
+            try {
+                reader.commit(next);
+                journal.recorder().ok(belonging, "commit", asked, details);
+                journal.tally().succeeded(0);
+            } catch (RaftlogException e) {
+                if (journal.failed(belonging, "commit", asked, details, e)) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    boolean askCommitted() {
+        if (held.isEmpty()) {
+            return true;
+        }
+        EventPayload asked = Journal.unknownOffsets(held);
+        journal.recorder().invoke(belonging, "committed", asked, group());
+        try {
+            Map<TopicPartition, Long> committed = reader.committed(held);
+            journal.recorder().ok(belonging, "committed", Journal.offsets(committed), group());
+            journal.tally().succeeded(0);
+            return true;
+        } catch (RaftlogException e) {
+            return !journal.failed(belonging, "committed", asked, group(), e);
+        }
+    }
+
+    @Override
+    public void assigned(Set<TopicPartition> partitions) {
+        held.addAll(partitions);
+        tell("joined", held);
+        note(partitions);
+    }
+
+    @Override
+    public void revoked(Set<TopicPartition> partitions) {
+        release(partitions);
+    }
+
+    @Override
+    public void lost(Set<TopicPartition> partitions) {
+        release(partitions);
+    }
+
+    private void release(Set<TopicPartition> partitions) {
+        // Recorded before it happens, because another member may have the partitions from here on.
+        tell("revoked", partitions);
+        held.removeAll(partitions);
+        uncommitted.keySet().removeAll(partitions);
+        note(partitions);
+    }
+
+    private void note(Collection<TopicPartition> partitions) {
+        partitions.forEach(partition -> moved.add(TopicScan.key(partition)));
+    }
+
+    private void tell(String function, Collection<TopicPartition> partitions) {
+        List<String> keys =
+                new ArrayList<>(partitions.stream().map(TopicScan::key).sorted().toList());
+        EventPayload payload = EventPayload.keys(keys);
+        Details details = inGeneration(group, reader.epoch());
+        journal.recorder().invoke(belonging, function, payload, details);
+        journal.recorder().ok(belonging, function, payload, details);
+    }
+
+    private Details group() {
+        return Details.of("g", group);
+    }
+
+    /**
+     * Members change their generation at different times. So the generation of a commit is compared only with those in
+     * which members were assigned the partition, not with {@code gen} of any member.
+     *
+     * @param epoch 0 while the member is about to join again: then the generation is unknown
+     */
+    static Details committing(String group, long epoch) {
+        Details details = Details.of("g", group);
+        return epoch == 0 ? details : details.with("memberEpoch", epoch);
+    }
+
+    static Details inGeneration(String group, long epoch) {
+        return Details.of("g", group).with("gen", epoch);
+    }
+
+    @Override
+    public void close() {
+        reader.close();
+    }
+}

@@ -1,0 +1,121 @@
+package io.raftlog.verify;
+
+import io.raftlog.fault.Fault;
+import io.raftlog.fault.Testbed;
+import io.raftlog.history.Details;
+import io.raftlog.history.EventPayload;
+import io.raftlog.history.HistoryRecorder;
+import io.raftlog.tools.cluster.LocalCluster.NodeState;
+import io.raftlog.tools.cluster.LocalClusterException;
+import java.io.UncheckedIOException;
+
+/**
+ * A fault in progress: what it does, and since when.
+ *
+ * <p>Confined to one thread.
+ */
+final class Injection {
+    private final Fault fault;
+    private final Testbed testbed;
+    private final HistoryRecorder recorder;
+    private final long beganNanos;
+    private final int connections;
+    private final long harmedBefore;
+    private String problem = "";
+    private boolean bit;
+    private long healedNanos;
+
+    private Injection(Fault fault, Testbed testbed, HistoryRecorder recorder) {
+        this.fault = fault;
+        this.testbed = testbed;
+        this.recorder = recorder;
+        tell("begin");
+        this.beganNanos = System.nanoTime();
+        this.connections = connections();
+        this.harmedBefore = testbed.network().harmedBytes();
+    }
+
+    /** Injects a fault. If it does not last, it is healed when this returns. */
+    static Injection begin(Fault fault, Testbed testbed, HistoryRecorder recorder) {
+        Injection injection = new Injection(fault, testbed, recorder);
+        injection.attempt(() -> fault.inject(testbed));
+        if (!fault.lasts()) {
+            injection.heal();
+        }
+        return injection;
+    }
+
+    boolean lasts() {
+        return fault.lasts();
+    }
+
+    void heal() {
+        bit = problem.isEmpty() && hasBitten();
+        attempt(() -> fault.heal(testbed));
+        tell("heal");
+        healedNanos = System.nanoTime();
+    }
+
+    /** @param unwell what has not recovered; empty if everything has */
+    InjectedFault recovered(String unwell) {
+        return new InjectedFault(
+                fault.kind().label(),
+                fault.description(),
+                fault.nodes(),
+                bit,
+                beganNanos,
+                healedNanos,
+                System.nanoTime(),
+                problem + unwell);
+    }
+
+    private void attempt(Runnable step) {
+        try {
+            step.run();
+        } catch (LocalClusterException e) {
+            problem += e.getMessage() + " " + String.join("\n", e.advice());
+        } catch (UncheckedIOException | IllegalStateException e) {
+            problem += e;
+        }
+    }
+
+    /** Faults of processes and files always have an effect; those of a network or disk only if it was used. */
+    private boolean hasBitten() {
+        return switch (fault.kind()) {
+            case CUT, ONE_WAY, SLOW, FLAP -> testbed.network().harmedBytes() > harmedBefore;
+            case RESET, HALF_CLOSE -> connections > 0;
+            case FSYNC ->
+                fault.nodes().stream()
+                        .allMatch(node -> testbed.cluster().node(node).state() == NodeState.STOPPED);
+            case KILL,
+                    PAUSE,
+                    RESTART,
+                    ROLLING,
+                    UNPLUG,
+                    BIT_ROT,
+                    TRUNCATE,
+                    WIPE,
+                    SLOW_DISK,
+                    DISK_FULL,
+                    POWER,
+                    CLOCK,
+                    MOVE -> true;
+        };
+    }
+
+    /** The connections of its nodes with others. */
+    private int connections() {
+        return fault.nodes().stream()
+                .flatMap(node -> testbed.linksOf(node).stream())
+                .mapToInt(testbed.network()::connections)
+                .sum();
+    }
+
+    private void tell(String step) {
+        recorder.nemesis(
+                fault.kind().label(),
+                EventPayload.json(fault.nodes().stream().map(node -> "n" + node).toList()),
+                // Always true: only one node is broken at a time.
+                Details.of("step", step).with("what", fault.description()).with("majority", true));
+    }
+}

@@ -1,0 +1,147 @@
+package io.raftlog.verify;
+
+import io.raftlog.client.Header;
+import io.raftlog.client.error.RaftlogException;
+import io.raftlog.common.Futures;
+import io.raftlog.history.Details;
+import io.raftlog.history.EventPayload;
+import io.raftlog.history.HistoryRecorder;
+import io.raftlog.history.MicroOp;
+import io.raftlog.history.Read;
+import io.raftlog.history.Value;
+import io.raftlog.model.TopicPartition;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Records the operations of all clients. A failed operation is recorded as "did not happen" only if the client library
+ * guarantees that.
+ *
+ * <p>Thread-safe.
+ */
+public final class Journal {
+    /** A tombstone has no value, so it carries what identifies it in this header. */
+    public static final String TOMBSTONE_HEADER = "tombstone";
+
+    private final HistoryRecorder recorder;
+    private final WorkloadCounters tally;
+    private final AtomicLong processes = new AtomicLong();
+
+    Journal(HistoryRecorder recorder, WorkloadCounters tally) {
+        this.recorder = recorder;
+        this.tally = tally;
+    }
+
+    public HistoryRecorder recorder() {
+        return recorder;
+    }
+
+    WorkloadCounters tally() {
+        return tally;
+    }
+
+    /** The counts of the workload with this name, for the report. */
+    public Activity activity(String workload) {
+        return tally.activities().computeIfAbsent(workload, name -> new Activity());
+    }
+
+    /** A process number that was never used before. */
+    public long newProcess() {
+        return processes.incrementAndGet();
+    }
+
+    /**
+     * Records a failure. Returns whether the outcome is unknown: then the process is over, and the client needs a new
+     * one.
+     */
+    public boolean failed(long process, String function, EventPayload asked, Details details, Throwable failure) {
+        Throwable cause = Futures.cause(failure);
+        if (cause instanceof RaftlogException known) {
+            Details told = details.with("err", known.code().name()).with("why", String.valueOf(known.getMessage()));
+            if (known.definite()) {
+                recorder.fail(process, function, asked, told);
+                tally.refused();
+                return false;
+            }
+            recorder.info(process, function, asked, told);
+        } else {
+            // The client library does not declare such exceptions, so the checker must see it.
+            recorder.info(process, function, asked, details.with("err", cause.toString()));
+        }
+        tally.unknown();
+        return true;
+    }
+
+    /** Whether the same operation may succeed later, so that the request itself was valid. */
+    static boolean isRetriable(Throwable failure) {
+        return Futures.cause(failure) instanceof RaftlogException known
+                && known.code().retriable();
+    }
+
+    public static EventPayload asked(TopicPartition partition, long value) {
+        return EventPayload.of(send(partition, value));
+    }
+
+    static MicroOp.Send send(TopicPartition partition, long value) {
+        return new MicroOp.Send(TopicScan.key(partition), Value.of(value));
+    }
+
+    public static EventPayload sent(TopicPartition partition, long offset, long value) {
+        return EventPayload.of(new MicroOp.Sent(TopicScan.key(partition), offset, Value.of(value)));
+    }
+
+    /** The payload of a poll. */
+    public static EventPayload polling() {
+        return EventPayload.of(new MicroOp.Poll());
+    }
+
+    /** The records of a poll, by partition and in order. Values with a wrong checksum are unreadable. */
+    public static EventPayload polled(Iterable<ReadRecord> records) {
+        return EventPayload.of(new MicroOp.Polled(reads(records)));
+    }
+
+    static Map<String, List<Read>> reads(Iterable<ReadRecord> records) {
+        Map<String, List<Read>> reads = new LinkedHashMap<>();
+        for (ReadRecord record : records) {
+            reads.computeIfAbsent(TopicScan.key(record.topicPartition()), key -> new ArrayList<>())
+                    .add(new Read(record.offset(), value(record)));
+        }
+        return reads;
+    }
+
+    public static Value value(ReadRecord record) {
+        byte[] key = record.key();
+        byte[] bytes = record.value();
+        Header tombstone = record.headers().stream()
+                .filter(header -> header.key().equals(TOMBSTONE_HEADER))
+                .findFirst()
+                .orElse(null);
+        if (tombstone != null) {
+            bytes = bytes == null ? tombstone.value() : null;
+        }
+        if (key == null || bytes == null) {
+            return Value.UNREADABLE;
+        }
+        return CheckedValue.decode(bytes)
+                .filter(checked -> checked.hasKey(key))
+                .map(checked -> Value.of(checked.value()))
+                .orElse(Value.UNREADABLE);
+    }
+
+    public static EventPayload offsets(Map<TopicPartition, Long> offsets) {
+        Map<String, OptionalLong> byKey = new LinkedHashMap<>();
+        offsets.forEach((partition, offset) -> byKey.put(TopicScan.key(partition), OptionalLong.of(offset)));
+        return new EventPayload.Offsets(byKey);
+    }
+
+    /** The partitions whose offsets are asked for. */
+    static EventPayload unknownOffsets(Iterable<TopicPartition> partitions) {
+        Map<String, OptionalLong> byKey = new LinkedHashMap<>();
+        partitions.forEach(partition -> byKey.put(TopicScan.key(partition), OptionalLong.empty()));
+        return new EventPayload.Offsets(byKey);
+    }
+}

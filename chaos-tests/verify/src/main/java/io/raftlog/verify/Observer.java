@@ -1,0 +1,173 @@
+package io.raftlog.verify;
+
+import io.raftlog.client.ClientConfig;
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.ClusterDescription;
+import io.raftlog.client.admin.NodeStatus;
+import io.raftlog.client.admin.ReplicaStatus;
+import io.raftlog.client.admin.Topic;
+import io.raftlog.client.error.RaftlogException;
+import io.raftlog.model.PartitionId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Observes the state of the cluster as a client.
+ *
+ * <p>Confined to one thread.
+ */
+final class Observer implements ClusterHealth {
+    /** A replica that is at most this far behind during writes is following. */
+    private static final long FOLLOWS = 64;
+
+    private static final int ANSWER_SECONDS = 10;
+
+    private final RaftlogClient client;
+    private final WorkloadPlan workload;
+
+    Observer(ClientConfig config, WorkloadPlan workload) {
+        this.client = RaftlogClient.connect(config);
+        this.workload = workload;
+    }
+
+    /** The leader of a partition, if it is known. */
+    Optional<Integer> leaderOf(int partition) throws InterruptedException {
+        return answer(client.admin().listTopics())
+                .flatMap(topics -> topics.stream()
+                        .filter(found -> found.name().equals(workload.topic()))
+                        .findFirst())
+                .map(found -> found.partitions().get(partition))
+                .map(Topic.Partition::leader)
+                .filter(leader -> leader.isPresent())
+                .map(leader -> leader.getAsInt());
+    }
+
+    Optional<Integer> metadataLeader() throws InterruptedException {
+        return answer(client.admin().describeCluster())
+                .map(ClusterDescription::metadataLeader)
+                .filter(leader -> leader.isPresent())
+                .map(leader -> leader.getAsInt());
+    }
+
+    @Override
+    public List<String> notRecovered(boolean quiet) throws InterruptedException {
+        Optional<ClusterDescription> cluster = answer(client.admin().describeCluster());
+        if (cluster.isEmpty()) {
+            return List.of("the nodes do not report their status");
+        }
+        List<String> problems = new ArrayList<>();
+        List<ReplicaStatus> replicas = new ArrayList<>();
+        for (ClusterDescription.Node node : cluster.get().nodes()) {
+            if (node.status().isEmpty()) {
+                problems.add("node " + node.nodeId() + " does not answer: " + node.unreachable());
+                continue;
+            }
+            NodeStatus status = node.status().get();
+            if (!status.ready()) {
+                problems.add("node " + node.nodeId() + " is not ready");
+            }
+            status.peers().stream()
+                    .filter(NodeStatus.Peer::suspected)
+                    .forEach(peer -> problems.add("node " + node.nodeId() + " does not hear node " + peer.nodeId()));
+            status.quarantined()
+                    .forEach(replica ->
+                            problems.add("node " + node.nodeId() + " has a quarantined replica: " + replica));
+            replicas.addAll(status.replicas());
+        }
+        problems.addAll(answer(client.admin().placement().describe())
+                .map(placement -> placement.moves().stream()
+                        .map(move -> "a replica of " + move.partition() + " is moving: " + move.phase())
+                        .toList())
+                .orElse(List.of("the cluster does not report its replica moves")));
+
+        answer(client.admin().listTopics()).orElse(List.of()).stream()
+                .filter(found -> workload.topics().stream().anyMatch(plan -> plan.isOwnName(found.name())))
+                .forEach(found -> found.partitions()
+                        .forEach(partition -> problemsOf(found.name(), partition, replicas, quiet, problems)));
+        if (quiet && workload.copiers() > 0) {
+            problems.addAll(unfinishedTransactions());
+        }
+        return problems;
+    }
+
+    /** The partitions that exist, by the name of their directory; empty if the cluster does not answer. */
+    Optional<Map<String, ReplicaComparison.Cleanup>> partitions() throws InterruptedException {
+        return answer(client.admin().listTopics()).map(topics -> {
+            Map<String, ReplicaComparison.Cleanup> partitions = new HashMap<>();
+            topics.forEach(topic -> topic.partitions()
+                    .forEach(partition -> partitions.put(
+                            new PartitionId(topic.id(), partition.partition())
+                                    .asUuid()
+                                    .toString(),
+                            cleanup(topic))));
+            return partitions;
+        });
+    }
+
+    private ReplicaComparison.Cleanup cleanup(Topic topic) {
+        if (topic.configs().getOrDefault("cleanup.policy", "").contains("compact")) {
+            return ReplicaComparison.Cleanup.COMPACTION;
+        }
+        boolean keepsAll =
+                workload.topics().stream().anyMatch(plan -> plan.topic().equals(topic.name()));
+        return keepsAll ? ReplicaComparison.Cleanup.NONE : ReplicaComparison.Cleanup.DELETION;
+    }
+
+    /** Readers wait for these. */
+    private List<String> unfinishedTransactions() throws InterruptedException {
+        return answer(client.admin().listTransactions())
+                .map(transactions -> transactions.stream()
+                        .filter(transaction -> workload.isOwn(transaction.id()))
+                        .map(transaction -> "transaction " + transaction.id() + " is " + transaction.state())
+                        .toList())
+                .orElse(List.of("the cluster does not list its transactions"));
+    }
+
+    private void problemsOf(
+            String topic, Topic.Partition partition, List<ReplicaStatus> all, boolean quiet, List<String> problems) {
+        String name = topic + "/" + partition.partition();
+        List<ReplicaStatus> replicas = all.stream()
+                .filter(replica -> replica.topicPartition()
+                        .filter(is -> is.topic().equals(topic) && is.partition() == partition.partition())
+                        .isPresent())
+                .toList();
+        Optional<ReplicaStatus> leader =
+                replicas.stream().filter(ReplicaStatus::writable).findFirst();
+        if (leader.isEmpty()) {
+            problems.add(name + " has no leader that accepts records");
+        } else if (replicas.size()
+                < Math.min(workload.replicationFactor(), partition.replicas().size())) {
+            problems.add(name + " has " + replicas.size() + " replicas open");
+        } else if (leader.get().followers().size() < partition.replicas().size() - 1) {
+            problems.add(name + " has a replica that is being rebuilt");
+        } else if (leader.get().followers().stream().anyMatch(each -> each.entriesBehind() > (quiet ? 0 : FOLLOWS))) {
+            problems.add(name + " has replicas that are behind");
+        } else if (quiet
+                && replicas.stream()
+                        .anyMatch(each -> each.logEndOffset() != leader.get().highWatermark()
+                                || each.highWatermark() != leader.get().highWatermark())) {
+            problems.add(name + " has replicas with different ends");
+        }
+    }
+
+    /** Empty if there was no answer. */
+    private static <T> Optional<T> answer(CompletableFuture<T> answer) throws InterruptedException {
+        try {
+            return Optional.of(answer.get(ANSWER_SECONDS, TimeUnit.SECONDS));
+        } catch (ExecutionException | TimeoutException | RaftlogException e) {
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+}

@@ -1,0 +1,88 @@
+package io.raftlog.verify;
+
+import static io.raftlog.fault.FaultKind.BIT_ROT;
+import static io.raftlog.fault.FaultKind.CUT;
+import static io.raftlog.fault.FaultKind.DISK_FULL;
+import static io.raftlog.fault.FaultKind.FLAP;
+import static io.raftlog.fault.FaultKind.FSYNC;
+import static io.raftlog.fault.FaultKind.HALF_CLOSE;
+import static io.raftlog.fault.FaultKind.KILL;
+import static io.raftlog.fault.FaultKind.MOVE;
+import static io.raftlog.fault.FaultKind.ONE_WAY;
+import static io.raftlog.fault.FaultKind.PAUSE;
+import static io.raftlog.fault.FaultKind.POWER;
+import static io.raftlog.fault.FaultKind.RESET;
+import static io.raftlog.fault.FaultKind.RESTART;
+import static io.raftlog.fault.FaultKind.SLOW;
+import static io.raftlog.fault.FaultKind.SLOW_DISK;
+import static io.raftlog.fault.FaultKind.TRUNCATE;
+import static io.raftlog.fault.FaultKind.UNPLUG;
+import static io.raftlog.fault.FaultKind.WIPE;
+
+import io.raftlog.fault.FaultKind;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Set;
+
+/**
+ * A second fault on a node that has one already, so that still only one node is broken.
+ *
+ * <p>Immutable.
+ *
+ * @param after the delay since the start of the first fault
+ * @param longer by how much one fault outlasts the other
+ * @param outlasts whether this one lasts longer, if possible
+ * @param seed of all other random decisions
+ */
+public record Overlap(FaultKind kind, Duration after, Duration longer, boolean outlasts, long seed) {
+    /** Faults that separate a node from the majority. */
+    private static final Set<FaultKind> SEVERED = EnumSet.of(CUT, ONE_WAY, FLAP, UNPLUG);
+    /** Faults that end the node's process, or may. Healing them starts it and waits until it is ready. */
+    private static final Set<FaultKind> DOWN = EnumSet.of(KILL, BIT_ROT, TRUNCATE, WIPE, DISK_FULL, POWER);
+
+    public Overlap {
+        if (after.isNegative() || longer.isNegative()) {
+            throw new IllegalArgumentException("a fault cannot be in the past");
+        }
+    }
+
+    /**
+     * The kinds that can be combined with this one. Never two conditions of the same links, because a link has only
+     * one, and no fault that needs a running process if there is none.
+     */
+    static Set<FaultKind> possibleWith(FaultKind first) {
+        Set<FaultKind> possible = EnumSet.noneOf(FaultKind.class);
+        if (first == PAUSE) {
+            possible.addAll(SEVERED);
+            possible.addAll(DOWN);
+            possible.addAll(EnumSet.of(SLOW, RESET, HALF_CLOSE));
+        } else if (DOWN.contains(first)) {
+            possible.addAll(SEVERED);
+            possible.add(SLOW);
+        } else if (SEVERED.contains(first)) {
+            possible.addAll(DOWN);
+            possible.addAll(EnumSet.of(PAUSE, SLOW_DISK));
+        } else if (first == SLOW) {
+            possible.addAll(DOWN);
+            possible.addAll(EnumSet.of(PAUSE, RESTART, RESET, HALF_CLOSE, FSYNC, SLOW_DISK));
+        } else if (first == MOVE) {
+            possible.addAll(SEVERED);
+            possible.addAll(DOWN);
+            possible.addAll(EnumSet.of(PAUSE, RESTART, SLOW, RESET, HALF_CLOSE, FSYNC, SLOW_DISK));
+        } else if (first == SLOW_DISK) {
+            possible.addAll(SEVERED);
+            possible.add(SLOW);
+        }
+        return possible;
+    }
+
+    /**
+     * Whether this fault is healed last. A node that is started must reach a majority, or it would never become ready.
+     */
+    boolean endsLast(FaultKind first) {
+        if (DOWN.contains(first) && SEVERED.contains(kind)) {
+            return false;
+        }
+        return outlasts || (SEVERED.contains(first) && DOWN.contains(kind));
+    }
+}

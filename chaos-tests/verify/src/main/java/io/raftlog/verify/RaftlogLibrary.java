@@ -1,0 +1,221 @@
+package io.raftlog.verify;
+
+import io.raftlog.client.ClientConfig;
+import io.raftlog.client.Consumer;
+import io.raftlog.client.ConsumerBuilder;
+import io.raftlog.client.ConsumerRecord;
+import io.raftlog.client.GroupMembership;
+import io.raftlog.client.ProcessOptions;
+import io.raftlog.client.Producer;
+import io.raftlog.client.ProducerRecord;
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.RebalanceListener;
+import io.raftlog.client.RecordMetadata;
+import io.raftlog.client.Serdes;
+import io.raftlog.client.Subscription;
+import io.raftlog.client.admin.Admin;
+import io.raftlog.client.admin.GroupLag;
+import io.raftlog.client.admin.NewTopic;
+import io.raftlog.client.error.RaftlogException;
+import io.raftlog.model.TopicPartition;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+
+/**
+ * raftlog's own client.
+ *
+ * @param transactionalSenders of another library, since this one leaves transactions to members of groups; empty to do without
+ */
+public record RaftlogLibrary(ClientConfig config, Optional<Function<String, TransactionalSender>> transactionalSenders)
+        implements ClientLibrary {
+    private static final int ANSWER_SECONDS = 60;
+    private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
+
+    /** Without producers of transactions. */
+    public RaftlogLibrary(ClientConfig config) {
+        this(config, Optional.empty());
+    }
+
+    @Override
+    public RecordSender sender(Duration deliveryTimeout, Duration maxBlock) {
+        RaftlogClient client = RaftlogClient.connect(config);
+        return new Sender(
+                client,
+                client.producer(Serdes.bytes(), Serdes.bytes())
+                        .linger(LINGER)
+                        .deliveryTimeout(deliveryTimeout)
+                        .maxBlock(maxBlock)
+                        .build());
+    }
+
+    @Override
+    public RecordReader reader() {
+        return reader(builder -> builder);
+    }
+
+    @Override
+    public RecordReader member(String group, String topic, RebalanceListener listener) {
+        return reader(
+                builder -> builder.group(group).topics(topic).commitManually().onRebalance(listener));
+    }
+
+    private RecordReader reader(UnaryOperator<ConsumerBuilder<byte[], byte[]>> settings) {
+        RaftlogClient client = RaftlogClient.connect(config);
+        return new Reader(
+                client,
+                settings.apply(client.consumer(Serdes.bytes(), Serdes.bytes())).build());
+    }
+
+    @Override
+    public void process(
+            String group,
+            String member,
+            String topic,
+            Function<ReadRecord, List<ProducerRecord<byte[], byte[]>>> function,
+            BooleanSupplier running)
+            throws InterruptedException {
+        try (RaftlogClient client = RaftlogClient.connect(config);
+                Subscription subscription = client.consumer(Serdes.bytes(), Serdes.bytes())
+                        .group(group)
+                        .topics(topic)
+                        .process(
+                                (record, out) -> function.apply(read(record)).forEach(out::send),
+                                ProcessOptions.defaults())) {
+            CompletableFuture<Void> stopped = subscription.whenStopped();
+            while (running.getAsBoolean() && !stopped.isDone()) {
+                Thread.sleep(LOOK_AGAIN.toMillis());
+            }
+            if (stopped.isDone()) {
+                stopped.join();
+            }
+        }
+    }
+
+    @Override
+    public ClusterHealth health(WorkloadPlan workload) {
+        return new Observer(config, workload);
+    }
+
+    @Override
+    public int nodes() throws IOException {
+        return ask("the nodes", Admin::describeCluster).nodes().size();
+    }
+
+    @Override
+    public void createTopic(WorkloadPlan workload) throws IOException {
+        ask(
+                "topic " + workload.topic(),
+                admin -> admin.createTopic(NewTopic.of(workload.topic())
+                        .withPartitions(workload.partitions())
+                        .withReplicationFactor(workload.replicationFactor())
+                        .withConfig("retention.ms", "-1")));
+    }
+
+    @Override
+    public void delete(WorkloadPlan workload) throws IOException {
+        try {
+            ask("group " + workload.group(), admin -> admin.deleteGroup(workload.group()));
+        } finally {
+            ask("topic " + workload.topic(), admin -> admin.deleteTopic(workload.topic()));
+        }
+    }
+
+    @Override
+    public Map<TopicPartition, Long> committed(WorkloadPlan workload) throws IOException {
+        Map<TopicPartition, Long> committed = new LinkedHashMap<>();
+        for (GroupLag.Partition each : ask("group " + workload.group(), admin -> admin.groupLag(workload.group()))
+                .partitions()) {
+            each.committed().ifPresent(offset -> committed.put(each.partition(), offset));
+        }
+        return committed;
+    }
+
+    private static ReadRecord read(ConsumerRecord<byte[], byte[]> record) {
+        return new ReadRecord(
+                record.topicPartition(), record.offset(), record.keyBytes(), record.valueBytes(), record.headers());
+    }
+
+    private <T> T ask(String about, Function<Admin, CompletableFuture<T>> question) throws IOException {
+        try (RaftlogClient client = RaftlogClient.connect(config)) {
+            return question.apply(client.admin())
+                    .orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS)
+                    .join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof RaftlogException refused) {
+                throw refused;
+            }
+            throw new IOException(about + ": " + e.getCause(), e);
+        }
+    }
+
+    private record Sender(RaftlogClient client, Producer<byte[], byte[]> producer) implements RecordSender {
+        @Override
+        public CompletableFuture<RecordMetadata> send(TopicPartition partition, byte[] key, byte[] value) {
+            return producer.send(
+                    ProducerRecord.of(partition.topic(), key, value).withPartition(partition.partition()));
+        }
+
+        @Override
+        public void close() {
+            try (client) {
+                producer.close();
+            }
+        }
+    }
+
+    private record Reader(RaftlogClient client, Consumer<byte[], byte[]> consumer) implements RecordReader {
+        @Override
+        public void assign(Map<TopicPartition, Long> offsets) {
+            consumer.assign(offsets.keySet());
+            offsets.forEach(consumer::seek);
+        }
+
+        @Override
+        public long position(TopicPartition partition) {
+            return consumer.position(partition);
+        }
+
+        @Override
+        public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
+            return consumer.endOffsets(partitions);
+        }
+
+        @Override
+        public List<ReadRecord> poll(Duration timeout) {
+            return consumer.poll(timeout).stream().map(RaftlogLibrary::read).toList();
+        }
+
+        @Override
+        public void commit(Map<TopicPartition, Long> next) {
+            consumer.commitSync(next);
+        }
+
+        @Override
+        public Map<TopicPartition, Long> committed(Collection<TopicPartition> partitions) {
+            return consumer.committed(partitions);
+        }
+
+        @Override
+        public int epoch() {
+            return consumer.membership().map(GroupMembership::epoch).orElse(0);
+        }
+
+        @Override
+        public void close() {
+            try (client) {
+                consumer.close();
+            }
+        }
+    }
+}

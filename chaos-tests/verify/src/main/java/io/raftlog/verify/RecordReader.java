@@ -1,0 +1,33 @@
+package io.raftlog.verify;
+
+import io.raftlog.model.TopicPartition;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+
+/** A consumer. Confined to one thread. */
+public interface RecordReader extends AutoCloseable {
+    /** Reads these partitions from these offsets on. */
+    void assign(Map<TopicPartition, Long> offsets);
+
+    /** The offset of the next record to read. */
+    long position(TopicPartition partition);
+
+    /** After the last record that readers may see. */
+    Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions);
+
+    List<ReadRecord> poll(Duration timeout);
+
+    /** @param next offsets after the last processed records */
+    void commit(Map<TopicPartition, Long> next);
+
+    /** Without partitions that have no committed offset. */
+    Map<TopicPartition, Long> committed(Collection<TopicPartition> partitions);
+
+    /** The generation or epoch of its membership; 0 while it has none. */
+    int epoch();
+
+    @Override
+    void close();
+}

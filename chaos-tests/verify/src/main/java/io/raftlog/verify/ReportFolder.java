@@ -1,0 +1,96 @@
+package io.raftlog.verify;
+
+import io.raftlog.tools.cluster.LocalCluster.NodeReport;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The directory with the report of a run.
+ *
+ * <pre>
+ * history.jsonl    the operations of all clients
+ * config.json      the checker's settings: raftlog verify history history.jsonl --config config.json
+ * verdict.json     the result
+ * timeline.svg     the faults, and the acknowledged sends per second
+ * repro.txt        how to repeat the run
+ * logs/node-N/     the logs of the nodes
+ * </pre>
+ */
+public final class ReportFolder {
+    private final Path root;
+
+    private ReportFolder(Path root) {
+        this.root = root;
+    }
+
+    /** Why the report cannot be written there; empty if it can. */
+    public static Optional<String> objectionTo(Path root) {
+        Path there = root.toAbsolutePath().normalize();
+        while (!Files.exists(there) && there.getParent() != null) {
+            there = there.getParent();
+        }
+        if (!Files.isDirectory(there) || !Files.isWritable(there)) {
+            return Optional.of(there + " is not a directory that can be written");
+        }
+        try (Stream<Path> entries = Files.list(root)) {
+            return entries.findAny().map(any -> root + " is not empty: a report goes to a directory of its own");
+        } catch (NoSuchFileException e) {
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(root + " cannot be read: " + e.getMessage());
+        }
+    }
+
+    /** Creates the directory, or uses an empty one; throws if it contains anything. */
+    static ReportFolder create(Path root) throws IOException {
+        Optional<String> objection = objectionTo(root);
+        if (objection.isPresent()) {
+            throw new IOException(objection.get());
+        }
+        Files.createDirectories(root);
+        return new ReportFolder(root);
+    }
+
+    Path root() {
+        return root;
+    }
+
+    Path history() {
+        return root.resolve("history.jsonl");
+    }
+
+    void writeConfig(String json) throws IOException {
+        Files.writeString(root.resolve("config.json"), json + "\n");
+    }
+
+    void writeVerdict(String json) throws IOException {
+        Files.writeString(root.resolve("verdict.json"), json + "\n");
+    }
+
+    void writeTimeline(String svg) throws IOException {
+        Files.writeString(root.resolve("timeline.svg"), svg);
+    }
+
+    void writeRepro(List<String> lines) throws IOException {
+        Files.write(root.resolve("repro.txt"), lines);
+    }
+
+    void copyLogs(List<NodeReport> nodes) throws IOException {
+        for (NodeReport node : nodes) {
+            Path from = node.logFile().getParent();
+            Path to = root.resolve("logs").resolve("node-" + node.id());
+            Files.createDirectories(to);
+            try (Stream<Path> files = Files.list(from)) {
+                for (Path file : files.filter(Files::isRegularFile).toList()) {
+                    Files.copy(file, to.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
+                }
+            }
+        }
+    }
+}

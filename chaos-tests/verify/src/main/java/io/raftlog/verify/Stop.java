@@ -1,0 +1,27 @@
+package io.raftlog.verify;
+
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A signal for several threads to stop.
+ *
+ * <p>Thread-safe.
+ */
+public final class Stop {
+    private final CountDownLatch latch = new CountDownLatch(1);
+
+    void request() {
+        latch.countDown();
+    }
+
+    boolean requested() {
+        return latch.getCount() == 0;
+    }
+
+    /** Waits at most this long; returns whether it is time to stop. */
+    public boolean await(Duration atMost) throws InterruptedException {
+        return latch.await(atMost.toNanos(), TimeUnit.NANOSECONDS);
+    }
+}

@@ -1,0 +1,95 @@
+package io.raftlog.verify;
+
+import io.raftlog.fault.FaultKind;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * The settings of a run.
+ *
+ * @param duration of the workload, after its ramp-up; faults may extend it
+ * @param faultsWithin faults that have not begun by then are dropped
+ * @param faults one after the other; empty for none
+ * @param skipped requested faults that are not possible, with the reason
+ * @param report a new or empty directory
+ */
+public record VerifyPlan(
+        WorkloadPlan workload,
+        Duration duration,
+        Duration faultsWithin,
+        Optional<Iterator<PlannedFault>> faults,
+        Map<String, String> skipped,
+        Path report,
+        ReproductionCommand repro) {
+    private static final int ACKS_BETWEEN = 200;
+    private static final Duration PATIENCE = Duration.ofMinutes(5);
+
+    /**
+     * Random faults of these kinds for the whole duration; impossible ones are skipped.
+     *
+     * @param nodes the number of nodes
+     */
+    public static VerifyPlan random(
+            WorkloadPlan workload,
+            int nodes,
+            Duration duration,
+            Collection<FaultKind> kinds,
+            Path report,
+            ReproductionCommand repro) {
+        Map<String, String> skipped = new TreeMap<>();
+        List<FaultKind> possible = new ArrayList<>();
+        for (FaultKind kind : kinds) {
+            impossible(kind, workload.replicationFactor(), nodes)
+                    .ifPresentOrElse(reason -> skipped.put(kind.label(), reason), () -> possible.add(kind));
+        }
+        return new VerifyPlan(
+                workload,
+                duration,
+                duration,
+                possible.isEmpty() ? Optional.empty() : Optional.of(new Schedule(possible, workload.seed())),
+                skipped,
+                report,
+                repro);
+    }
+
+    private static Optional<String> impossible(FaultKind kind, int replicas, int nodes) {
+        return kind.needsSpareNode() && nodes <= replicas
+                ? Optional.of("each of the " + nodes + " nodes has a replica of everything: ask for --nodes "
+                        + (replicas + 1))
+                : kind.unavailable();
+    }
+
+    /** An upgrade of one node after the other, the way back, and the upgrade again. */
+    public static VerifyPlan upgrade(WorkloadPlan workload, Duration duration, Path report, ReproductionCommand repro) {
+        PlannedFault swap = new PlannedFault(
+                FaultKind.ROLLING, FaultTarget.ANY, ACKS_BETWEEN, Duration.ZERO, Duration.ZERO, workload.seed());
+        return new VerifyPlan(
+                workload,
+                duration,
+                duration.plus(PATIENCE),
+                Optional.of(List.of(swap, swap, swap).iterator()),
+                Map.of(),
+                report,
+                repro);
+    }
+
+    /** Exactly these faults in this order, however long they take. */
+    public static VerifyPlan scenario(
+            WorkloadPlan workload, Duration duration, List<PlannedFault> faults, Path report) {
+        return new VerifyPlan(
+                workload,
+                duration,
+                duration.plus(PATIENCE),
+                Optional.of(faults.iterator()),
+                Map.of(),
+                report,
+                new ReproductionCommand("scenario " + workload.topic() + ", seed " + workload.seed() + ": " + faults));
+    }
+}

@@ -1,0 +1,112 @@
+package io.raftlog.verify;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Counts the operations of the clients.
+ *
+ * <p>Thread-safe.
+ */
+final class WorkloadCounters {
+    private final AtomicLongArray acknowledged;
+    private final LongAdder refused = new LongAdder();
+    private final LongAdder unknown = new LongAdder();
+    private final LongAdder retried = new LongAdder();
+    private final LongAdder read = new LongAdder();
+    private final LongAdder operations = new LongAdder();
+    private final Map<String, Activity> activities = new ConcurrentSkipListMap<>();
+    private final AckRate pace;
+    private volatile long acknowledgedInRampUp;
+
+    WorkloadCounters(int partitions, long beganNanos) {
+        acknowledged = new AtomicLongArray(partitions);
+        pace = new AckRate(beganNanos);
+    }
+
+    /** By the name of the workload. */
+    Map<String, Activity> activities() {
+        return activities;
+    }
+
+    /** When sends were acknowledged. */
+    AckRate pace() {
+        return pace;
+    }
+
+    void acknowledged(int partition, boolean byRetry) {
+        acknowledged.incrementAndGet(partition);
+        pace.acknowledged(System.nanoTime());
+        operations.increment();
+        if (byRetry) {
+            retried.increment();
+        }
+    }
+
+    /** A valid send ended without an acknowledgement; it is also counted as refused or unknown. */
+    void unacknowledged() {
+        pace.unacknowledged(System.nanoTime());
+    }
+
+    void refused() {
+        refused.increment();
+    }
+
+    void unknown() {
+        unknown.increment();
+        pace.doubtful(System.nanoTime());
+    }
+
+    /** An operation other than a send succeeded. */
+    void succeeded(long recordsRead) {
+        operations.increment();
+        read.add(recordsRead);
+    }
+
+    long acknowledged(int partition) {
+        return acknowledged.get(partition);
+    }
+
+    long acknowledged() {
+        long sum = 0;
+        for (int partition = 0; partition < acknowledged.length(); partition++) {
+            sum += acknowledged.get(partition);
+        }
+        return sum;
+    }
+
+    /** All clients run from here on, and faults may begin. */
+    void endRampUp() {
+        acknowledgedInRampUp = acknowledged();
+    }
+
+    long acknowledgedAfterRampUp() {
+        return acknowledged() - acknowledgedInRampUp;
+    }
+
+    /** Sends whose first attempt had been written, but was acknowledged only by a retry. */
+    long retriedSends() {
+        return retried.sum();
+    }
+
+    /** Operations of any kind that certainly did not happen. */
+    long refusals() {
+        return refused.sum();
+    }
+
+    /** Operations of any kind with an unknown outcome. */
+    long unknowns() {
+        return unknown.sum();
+    }
+
+    long recordsRead() {
+        return read.sum();
+    }
+
+    /** Operations of any kind that succeeded. */
+    long successes() {
+        return operations.sum();
+    }
+}

@@ -1,0 +1,89 @@
+package io.raftlog.verify;
+
+import java.util.List;
+
+/**
+ * The size of the workload.
+ *
+ * <p>Immutable.
+ *
+ * @param lanes producers; each keeps its own order
+ * @param rate sends per second, over all lanes
+ * @param pollers consumers that read every partition
+ * @param members of a consumer group
+ * @param copiers members of a group that copies the topic in transactions, and as many other producers of transactions if the client
+ *     library has them
+ * @param seed of keys and sizes, and of when clients are replaced
+ */
+public record WorkloadPlan(
+        String topic,
+        int partitions,
+        int replicationFactor,
+        int lanes,
+        double rate,
+        int pollers,
+        int members,
+        int copiers,
+        long seed) {
+    public WorkloadPlan {
+        if (partitions < 1
+                || replicationFactor < 1
+                || lanes < 1
+                || rate <= 0
+                || pollers < 0
+                || members < 0
+                || copiers < 0) {
+            throw new IllegalArgumentException("a workload needs partitions, lanes and a rate");
+        }
+    }
+
+    /** The name of the consumer group, which only this run uses. */
+    public String group() {
+        return topic;
+    }
+
+    /** The topic that transactions write to, and the group that copies. */
+    WorkloadPlan copies() {
+        return new WorkloadPlan(
+                topic + "-copies", partitions, replicationFactor, lanes, rate, pollers, members, 0, seed);
+    }
+
+    /** Whether a transactional id is one of this run's: of a member of its group, or of another producer. */
+    public boolean isOwn(String transactionalId) {
+        return transactionalId.startsWith(copies().group() + "/");
+    }
+
+    /** The name of a further topic or group of this run. */
+    public String ownName(String suffix) {
+        return topic + "." + suffix;
+    }
+
+    /** Whether this is its topic or group, or one of {@link #ownName}. */
+    public boolean isOwnName(String name) {
+        return name.equals(topic) || name.startsWith(ownName(""));
+    }
+
+    /** One for each of its topics, this one first. */
+    public List<WorkloadPlan> topics() {
+        return copiers == 0 ? List.of(this) : List.of(this, copies());
+    }
+
+    /** A small workload with every kind of client. */
+    public static WorkloadPlan of(String topic, long seed) {
+        return new WorkloadPlan(topic, 3, 3, 4, 400, 2, 2, 2, seed);
+    }
+
+    public WorkloadPlan withRate(double sendsPerSecond) {
+        return new WorkloadPlan(
+                topic, partitions, replicationFactor, lanes, sendsPerSecond, pollers, members, copiers, seed);
+    }
+
+    public WorkloadPlan withReplicationFactor(int replicas) {
+        return new WorkloadPlan(topic, partitions, replicas, lanes, rate, pollers, members, copiers, seed);
+    }
+
+    /** For clusters that have no transactions yet. */
+    public WorkloadPlan withoutTransactions() {
+        return new WorkloadPlan(topic, partitions, replicationFactor, lanes, rate, pollers, members, 0, seed);
+    }
+}

@@ -1,0 +1,142 @@
+package io.raftlog.verify.cli;
+
+import io.raftlog.demo.Demo;
+import io.raftlog.demo.DemoResult;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tools.cli.command.Subcommand;
+import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.cluster.AnyPorts;
+import io.raftlog.tools.cluster.LocalCluster;
+import io.raftlog.tools.cluster.LocalClusterException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+@Command(
+        name = "demo",
+        description = "Three nodes, records, a kill -9 half-way, and a comparison of what is read with what was"
+                + " acknowledged.",
+        footer = {"", "Exit code 0 only if nothing acknowledged was lost, duplicated, reordered or altered; else 5."})
+public final class DemoCommand extends Subcommand {
+    private static final int NODES = 3;
+
+    @Option(
+            names = "--records",
+            paramLabel = "N",
+            description = "The number of generated records. Default: ${DEFAULT-VALUE}.")
+    long records = 100_000;
+
+    @Option(
+            names = "--keys",
+            paramLabel = "N",
+            description = "The number of different keys. Default: ${DEFAULT-VALUE}.")
+    int keys = 1_000;
+
+    @Option(
+            names = "--input",
+            paramLabel = "FILE",
+            description = "Send the lines of this file instead, some million at most. Gzip is unpacked.")
+    @Nullable
+    Path input;
+
+    @Option(names = "--key-field", paramLabel = "NAME", description = "With --input: the JSON field that is the key.")
+    @Nullable
+    String keyField;
+
+    @Option(names = "--keep", description = "Keep the cluster running afterwards.")
+    boolean keep;
+
+    @Override
+    protected ExitCode run() throws Exception {
+        logOnly("ERROR");
+        check();
+        Demo demo = demo();
+        demo.announce();
+        long begun = System.nanoTime();
+        Temporary<LocalCluster> cluster = AnyPorts.start(this::started);
+        Duration start = Duration.ofNanos(System.nanoTime() - begun);
+        boolean clean = false;
+        try {
+            DemoResult result = demo.run(cluster.get(), start);
+            output().print(result, Demo::lines);
+            clean = result.verdict().passed();
+            return clean ? ExitCode.OK : ExitCode.CHECK_FAILED;
+        } finally {
+            finish(cluster, clean);
+        }
+    }
+
+    private Temporary<LocalCluster> started(int firstPort) throws IOException {
+        Temporary<LocalCluster> cluster = Temporary.made(() -> created(firstPort), LocalCluster::destroy);
+        try {
+            cluster.get().start(Demo.START_TIMEOUT, ready -> {});
+            return cluster;
+        } catch (RuntimeException e) {
+            if (e instanceof LocalClusterException local && local.isAboutPorts()) {
+                cluster.remove();
+            } else {
+                finish(cluster, false);
+            }
+            throw e;
+        }
+    }
+
+    private static LocalCluster created(int firstPort) throws IOException {
+        return LocalCluster.create(
+                Files.createTempDirectory("raftlog-demo-"),
+                LocalCluster.Layout.DEFAULT.withNodes(NODES).withFirstPort(firstPort));
+    }
+
+    private void check() {
+        if (records < 2 || keys < 1) {
+            throw CommandFailure.usage("--records must be at least 2 and --keys at least 1");
+        }
+        if ((input == null) != (keyField == null)) {
+            throw CommandFailure.usage("--input and --key-field belong together");
+        }
+        if (input != null && !Files.isReadable(stdio().directory().resolve(input))) {
+            throw CommandFailure.of(ErrorCode.NOT_FOUND, "cannot read " + input);
+        }
+    }
+
+    private Demo demo() {
+        if (input == null || keyField == null) {
+            return Demo.generated(records, keys, this::tell);
+        }
+        try {
+            return Demo.ofFile(stdio().directory().resolve(input), keyField, this::tell);
+        } catch (IOException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void tell(String line) {
+        if (output().format().isText()) {
+            print(line);
+        } else {
+            say(line);
+        }
+    }
+
+    /** After a failure, data and logs are kept for inspection. */
+    private void finish(Temporary<LocalCluster> cluster, boolean clean) {
+        if (keep) {
+            cluster.finish(kept -> {
+                say("        the cluster runs on:  export RAFTLOG_DATA=" + kept.root());
+                say("        then:  raftlog local status     raftlog consume demo -n 3     raftlog local destroy");
+            });
+        } else if (clean) {
+            cluster.remove();
+        } else {
+            cluster.finish(kept -> {
+                kept.stop();
+                say("        data and logs are kept in " + kept.root());
+            });
+        }
+    }
+}

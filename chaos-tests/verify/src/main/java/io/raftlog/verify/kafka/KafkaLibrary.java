@@ -1,0 +1,255 @@
+package io.raftlog.verify.kafka;
+
+import io.raftlog.client.ProducerRecord;
+import io.raftlog.client.RebalanceListener;
+import io.raftlog.model.TopicPartition;
+import io.raftlog.verify.Activity;
+import io.raftlog.verify.Client;
+import io.raftlog.verify.ClientLibrary;
+import io.raftlog.verify.ClusterHealth;
+import io.raftlog.verify.Copier;
+import io.raftlog.verify.Journal;
+import io.raftlog.verify.ReadRecord;
+import io.raftlog.verify.RecordReader;
+import io.raftlog.verify.RecordSender;
+import io.raftlog.verify.Stop;
+import io.raftlog.verify.TransactionLane;
+import io.raftlog.verify.TransactionalSender;
+import io.raftlog.verify.WorkloadPlan;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.apache.kafka.clients.CommonClientConfigs;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+
+/**
+ * Kafka's Java client, for any cluster that speaks Kafka's protocol.
+ *
+ * @param servers HOST:PORT, separated by commas
+ * @param groupProtocol {@code classic}, or {@code consumer} (KIP-848)
+ */
+public record KafkaLibrary(String servers, String groupProtocol) implements ClientLibrary {
+    private static final int ANSWER_SECONDS = 60;
+
+    /** The client's default. */
+    private static final long REQUEST_TIMEOUT_MS = 30_000;
+
+    /** Others wait so long for a member that has gone without a word. */
+    private static final int SESSION_MS = 10_000;
+
+    private static final int READER_TIMEOUT_MS = 20_000;
+
+    @Override
+    public RecordSender sender(Duration deliveryTimeout, Duration maxBlock) {
+        // Leaves time to send a record again.
+        long requestTimeout = Math.min(REQUEST_TIMEOUT_MS, deliveryTimeout.toMillis() * 2 / 5);
+        Map<String, Object> config = new HashMap<>();
+        config.put(ProducerConfig.LINGER_MS_CONFIG, LINGER.toMillis());
+        config.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, (int) deliveryTimeout.toMillis());
+        config.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, (int) requestTimeout);
+        config.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, maxBlock.toMillis());
+        return KafkaSender.idempotent(producer(config));
+    }
+
+    @Override
+    public Optional<Function<String, TransactionalSender>> transactionalSenders() {
+        return Optional.of(transactions()::sender);
+    }
+
+    private KafkaTransactions transactions() {
+        return new KafkaTransactions(this, KafkaTransactions.Protocol.NEWEST, () -> {});
+    }
+
+    KafkaProducer<byte[], byte[]> producer(Map<String, Object> settings) {
+        Map<String, Object> config = connected();
+        config.putAll(settings);
+        return new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
+    }
+
+    @Override
+    public void process(
+            String group,
+            String member,
+            String topic,
+            Function<ReadRecord, List<ProducerRecord<byte[], byte[]>>> function,
+            BooleanSupplier running) {
+        transactions().process(group, member, topic, function, running);
+    }
+
+    @Override
+    public List<Client> ownWorkloads(WorkloadPlan plan, Journal journal, Stop stop) {
+        List<Client> clients = new ArrayList<>(List.of(
+                new RestingWorkload(RestingWorkload.Deletion.TRIM, this, plan, journal, stop),
+                new RestingWorkload(RestingWorkload.Deletion.RETENTION, this, plan, journal, stop),
+                new PipelineWorkload(this, plan, journal, stop),
+                new CompactionWorkload(this, plan, journal, stop),
+                new RecreationWorkload(this, plan, journal, stop)));
+        if (plan.copiers() > 0) {
+            int number = plan.copiers() + 1;
+            // A member of the group may have no partition in a short run.
+            Activity first = journal.activity("first transaction protocol")
+                    .require("commits")
+                    .requireEvery(Duration.ofMinutes(3), "commits with offsets");
+            clients.add(new TransactionLane(number, firstProtocol(first, "commits")::sender, plan, journal, stop));
+            clients.add(new Copier(number, firstProtocol(first, "commits with offsets")::process, plan, journal, stop));
+        }
+        return clients;
+    }
+
+    private KafkaTransactions firstProtocol(Activity activity, String counted) {
+        return new KafkaTransactions(this, KafkaTransactions.Protocol.FIRST, () -> activity.add(counted, 1));
+    }
+
+    @Override
+    public RecordReader reader() {
+        // A position that the cluster does not know must be seen, not corrected.
+        return new KafkaReader(consumer(Map.of(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none")));
+    }
+
+    @Override
+    public RecordReader member(String group, String topic, RebalanceListener listener) {
+        return joined(group, topic, listener);
+    }
+
+    KafkaReader joined(String group, String topic, RebalanceListener listener) {
+        var member = new KafkaReader(member(group, "earliest"));
+        member.subscribe(topic, listener);
+        return member;
+    }
+
+    /** Has not subscribed yet. */
+    Consumer<byte[], byte[]> member(String group, String reset) {
+        Map<String, Object> config = new HashMap<>();
+        config.put(ConsumerConfig.GROUP_ID_CONFIG, group);
+        config.put(ConsumerConfig.GROUP_PROTOCOL_CONFIG, groupProtocol);
+        config.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, reset);
+        config.put(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, 3 * SESSION_MS);
+        if (groupProtocol.equals("classic")) {
+            // The other protocol's timeout is the cluster's.
+            config.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, SESSION_MS);
+        }
+        return consumer(config);
+    }
+
+    Consumer<byte[], byte[]> consumer(Map<String, Object> settings) {
+        Map<String, Object> config = connected();
+        config.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
+        config.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
+        config.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
+        config.put(ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, READER_TIMEOUT_MS);
+        config.put(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, READER_TIMEOUT_MS / 2);
+        config.putAll(settings);
+        return new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+    }
+
+    @Override
+    public ClusterHealth health(WorkloadPlan workload) {
+        return new KafkaHealth(Admin.create(connected()), workload);
+    }
+
+    @Override
+    public int nodes() throws IOException {
+        return ask("the nodes", admin -> admin.describeCluster().nodes()).size();
+    }
+
+    @Override
+    public void createTopic(WorkloadPlan workload) throws IOException {
+        NewTopic topic = newTopic(workload.topic(), workload.partitions(), workload.replicationFactor(), Map.of());
+        ask(
+                "topic " + workload.topic(),
+                admin -> admin.createTopics(List.of(topic)).all());
+    }
+
+    /** Without retention, unless the settings have one. */
+    static NewTopic newTopic(String name, int partitions, int replicas, Map<String, String> settings) {
+        Map<String, String> configs = new HashMap<>(settings);
+        configs.putIfAbsent(TopicConfig.RETENTION_MS_CONFIG, "-1");
+        // What is acknowledged is on a majority; with less a cluster would promise nothing that could be checked.
+        configs.put(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, String.valueOf(replicas / 2 + 1));
+        return new NewTopic(name, partitions, (short) replicas).configs(configs);
+    }
+
+    @Override
+    public void delete(WorkloadPlan workload) throws IOException {
+        try {
+            List<String> groups = ask("the groups", admin -> admin.listGroups().all()).stream()
+                    .map(GroupListing::groupId)
+                    .filter(workload::isOwnName)
+                    .toList();
+            ask("groups " + groups, admin -> admin.deleteConsumerGroups(groups).all());
+        } finally {
+            List<String> topics = ask("the topics", admin -> admin.listTopics().names()).stream()
+                    .filter(workload::isOwnName)
+                    .toList();
+            ask("topics " + topics, admin -> admin.deleteTopics(topics).all());
+        }
+    }
+
+    @Override
+    public Map<TopicPartition, Long> committed(WorkloadPlan workload) throws IOException {
+        Map<TopicPartition, Long> committed = new LinkedHashMap<>();
+        ask(
+                        "group " + workload.group(),
+                        admin ->
+                                admin.listConsumerGroupOffsets(workload.group()).partitionsToOffsetAndMetadata())
+                .forEach((partition, offset) -> Optional.ofNullable(offset)
+                        .ifPresent(next -> committed.put(
+                                new TopicPartition(partition.topic(), partition.partition()), next.offset())));
+        return committed;
+    }
+
+    private <T> T ask(String about, Function<Admin, KafkaFuture<T>> question) throws IOException {
+        try (Admin admin = Admin.create(connected())) {
+            return question.apply(admin).get(ANSWER_SECONDS, TimeUnit.SECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IOException(about + ": " + e.getMessage(), e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException(about + ": interrupted", e);
+        }
+    }
+
+    /** For requests among faults. Throws what Kafka's client throws. */
+    <T> T administer(Function<Admin, KafkaFuture<T>> request) {
+        Map<String, Object> config = connected();
+        config.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, READER_TIMEOUT_MS);
+        config.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, READER_TIMEOUT_MS / 2);
+        try (Admin admin = Admin.create(config)) {
+            return request.apply(admin).get();
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof KafkaException known ? known : new KafkaException(e.getCause());
+        } catch (InterruptedException e) {
+            throw new InterruptException(e);
+        }
+    }
+
+    private Map<String, Object> connected() {
+        Map<String, Object> config = new HashMap<>();
+        config.put(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, servers);
+        return config;
+    }
+}

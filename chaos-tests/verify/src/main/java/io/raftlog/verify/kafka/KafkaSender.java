@@ -1,0 +1,122 @@
+package io.raftlog.verify.kafka;
+
+import io.raftlog.client.RecordMetadata;
+import io.raftlog.client.error.RaftlogException;
+import io.raftlog.model.TopicPartition;
+import io.raftlog.verify.TransactionalSender;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InvalidProducerEpochException;
+import org.apache.kafka.common.errors.InvalidTxnStateException;
+import org.apache.kafka.common.errors.OutOfOrderSequenceException;
+import org.apache.kafka.common.errors.TimeoutException;
+
+/** Kafka's producer, with or without transactions. Confined to one thread; answers arrive on the producer's. */
+final class KafkaSender implements TransactionalSender {
+    private final Producer<byte[], byte[]> producer;
+    private final boolean transactional;
+    private final Runnable committed;
+
+    /** A record was given up without an answer: later ones may be refused, because it is missing. */
+    private volatile boolean expired;
+
+    private volatile boolean closedAfterFailure;
+
+    private KafkaSender(Producer<byte[], byte[]> producer, boolean transactional, Runnable committed) {
+        this.producer = producer;
+        this.transactional = transactional;
+        this.committed = committed;
+    }
+
+    /**
+     * Is closed when the first record fails. Otherwise Kafka's client would take a new epoch and send the unanswered
+     * records again with new sequence numbers, and any cluster would write them twice.
+     */
+    static KafkaSender idempotent(Producer<byte[], byte[]> producer) {
+        return new KafkaSender(producer, false, () -> {});
+    }
+
+    /** @param committed called after each commit */
+    static KafkaSender transactional(Producer<byte[], byte[]> producer, Runnable committed) {
+        return new KafkaSender(producer, true, committed);
+    }
+
+    Producer<byte[], byte[]> producer() {
+        return producer;
+    }
+
+    @Override
+    public CompletableFuture<RecordMetadata> send(TopicPartition partition, byte[] key, byte[] value) {
+        return send(new ProducerRecord<>(partition.topic(), partition.partition(), key, value));
+    }
+
+    CompletableFuture<RecordMetadata> send(ProducerRecord<byte[], byte[]> record) {
+        var partition = new TopicPartition(record.topic(), record.partition());
+        CompletableFuture<RecordMetadata> answer = new CompletableFuture<>();
+        try {
+            producer.send(record, (written, failure) -> {
+                if (failure != null) {
+                    answer.completeExceptionally(failed(failure));
+                } else {
+                    answer.complete(new RecordMetadata(partition, written.offset(), written.timestamp(), false));
+                }
+            });
+        } catch (KafkaException | IllegalStateException e) {
+            answer.completeExceptionally(failed(e));
+        }
+        return answer;
+    }
+
+    private RaftlogException failed(Exception failure) {
+        if (closedAfterFailure) {
+            return KafkaFailures.translated(new TimeoutException("after a record that has failed: " + failure));
+        }
+        if (!transactional) {
+            closedAfterFailure = true;
+            abandon();
+        }
+        if (failure instanceof TimeoutException) {
+            expired = true;
+        }
+        return KafkaFailures.translated(
+                failure instanceof OutOfOrderSequenceException && expired
+                        ? new TimeoutException("after a record that has expired: " + failure.getMessage())
+                        : failure);
+    }
+
+    @Override
+    public void begin() {
+        KafkaFailures.run(producer::beginTransaction);
+    }
+
+    @Override
+    public void commit() {
+        KafkaFailures.run(() -> {
+            try {
+                producer.commitTransaction();
+            } catch (InvalidProducerEpochException e) {
+                // The transaction has timed out. Only producers without one must never get this error.
+                throw new InvalidTxnStateException(e.getMessage());
+            }
+        });
+        committed.run();
+    }
+
+    @Override
+    public void abort() {
+        KafkaFailures.run(producer::abortTransaction);
+    }
+
+    @Override
+    public void close() {
+        producer.close();
+    }
+
+    @Override
+    public void abandon() {
+        producer.close(Duration.ZERO);
+    }
+}

@@ -1,0 +1,127 @@
+package io.raftlog.verify.kafka;
+
+import io.raftlog.client.ProducerRecord;
+import io.raftlog.client.RebalanceListener;
+import io.raftlog.verify.ReadRecord;
+import io.raftlog.verify.TransactionalSender;
+import java.lang.reflect.Field;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.errors.InvalidProducerEpochException;
+import org.apache.kafka.common.errors.InvalidTxnStateException;
+
+/**
+ * Producers of transactions that speak one version of Kafka's protocol.
+ *
+ * <p>Thread-safe.
+ *
+ * @param committed called after each commit
+ */
+record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable committed) {
+    private static final Duration POLL = Duration.ofMillis(200);
+
+    /** Shorter than the faults: requests of transactions are repeated while the first one is on its way. */
+    private static final int IMPATIENT_MS = 2_000;
+
+    /** Less than the client's request timeout. */
+    private static final int FIRST_PROTOCOL_MAX_BLOCK_MS = 10_000;
+
+    enum Protocol {
+        /** What the cluster offers: with KIP-890, an epoch for each transaction. */
+        NEWEST,
+        /**
+         * That of clients before Kafka 4.0. A second copy of a commit can end such a producer's next transaction, in Kafka
+         * too. So a producer whose commit is not answered is replaced before it would repeat the request.
+         */
+        FIRST
+    }
+
+    /** A producer that has fenced its predecessors, and aborted what they have left open. */
+    KafkaSender sender(String id) {
+        Map<String, Object> config = new HashMap<>();
+        config.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, id);
+        config.put(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG, (int) TransactionalSender.TIMEOUT.toMillis());
+        if (protocol == Protocol.FIRST) {
+            config.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, FIRST_PROTOCOL_MAX_BLOCK_MS);
+        } else {
+            config.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, IMPATIENT_MS);
+        }
+        KafkaProducer<byte[], byte[]> producer = library.producer(config);
+        try {
+            if (protocol == Protocol.FIRST) {
+                ignoreFeatures(producer);
+            }
+            KafkaFailures.run(producer::initTransactions);
+            return KafkaSender.transactional(producer, committed);
+        } catch (RuntimeException e) {
+            producer.close(Duration.ZERO);
+            throw e;
+        }
+    }
+
+    /**
+     * Kafka's client has no setting for the protocol. It changes to KIP-890 when it sees {@code transaction.version} among
+     * features that are newer than the last ones it has seen.
+     */
+    private static void ignoreFeatures(KafkaProducer<byte[], byte[]> producer) {
+        try {
+            Field manager = KafkaProducer.class.getDeclaredField("transactionManager");
+            manager.setAccessible(true);
+            Field lastSeen = manager.getType().getDeclaredField("latestFinalizedFeaturesEpoch");
+            lastSeen.setAccessible(true);
+            lastSeen.setLong(manager.get(producer), Long.MAX_VALUE);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("this version of Kafka's client cannot be kept from KIP-890", e);
+        }
+    }
+
+    /** See {@link io.raftlog.verify.Processor#process}. */
+    void process(
+            String group,
+            String member,
+            String topic,
+            Function<ReadRecord, List<ProducerRecord<byte[], byte[]>>> function,
+            BooleanSupplier running) {
+        try (KafkaReader reader = library.joined(group, topic, RebalanceListener.NONE);
+                KafkaSender sender = sender(group + "/" + member)) {
+            while (running.getAsBoolean()) {
+                KafkaFailures.run(() -> copyPolled(reader.consumer(), sender, function));
+            }
+        }
+    }
+
+    private static void copyPolled(
+            Consumer<byte[], byte[]> consumer,
+            KafkaSender sender,
+            Function<ReadRecord, List<ProducerRecord<byte[], byte[]>>> function) {
+        ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
+        if (records.isEmpty()) {
+            return;
+        }
+        sender.begin();
+        try {
+            for (ConsumerRecord<byte[], byte[]> record : records) {
+                for (ProducerRecord<byte[], byte[]> copy : function.apply(KafkaReader.read(record))) {
+                    // If one fails, the transaction cannot be committed.
+                    sender.producer()
+                            .send(new org.apache.kafka.clients.producer.ProducerRecord<>(
+                                    copy.topic(), copy.partition(), copy.key(), copy.value()));
+                }
+            }
+            sender.producer().sendOffsetsToTransaction(records.nextOffsets(), consumer.groupMetadata());
+            sender.commit();
+        } catch (InvalidProducerEpochException e) {
+            // The transaction has timed out. Only producers without one must never get this error.
+            throw new InvalidTxnStateException(e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,195 @@
+package io.raftlog.verify.kafka;
+
+import io.raftlog.client.error.OutcomeUnknownException;
+import io.raftlog.client.error.RaftlogException;
+import io.raftlog.history.Details;
+import io.raftlog.history.EventPayload;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.verify.CheckedValue;
+import io.raftlog.verify.Journal;
+import io.raftlog.verify.Stop;
+import io.raftlog.verify.WorkloadPlan;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+
+/**
+ * A producer without idempotence that runs ahead, as librdkafka does by default. It writes a burst of requests to one
+ * connection before it reads the first answer, and repeats none. Small requests take the codecs in turn; a burst of large
+ * ones is more than a partition replicates at once. Each round has a new topic, which is scanned and deleted to free the
+ * disks.
+ */
+final class PipelineWorkload extends TopicWorkload {
+    private static final String LARGE = "large requests";
+    private static final String UNACKNOWLEDGED = "not acknowledged";
+    private static final int SMALL_BURSTS = 12;
+    private static final int SMALL_REQUESTS = 50;
+    private static final int MAX_SMALL_BYTES = 2_000;
+    private static final int LARGE_REQUESTS = 40;
+    private static final int LARGE_BYTES = 900_000;
+    private static final Duration MAX_REST = Duration.ofSeconds(3);
+
+    /** @param counted what its acknowledgement counts as */
+    private record Request(long process, long value, MemoryRecords batch, String counted) {}
+
+    private RecordedTopic topic = topic("-0", 1);
+    private int topics;
+
+    PipelineWorkload(KafkaLibrary library, WorkloadPlan plan, Journal journal, Stop stop) {
+        super("pipelined", library, plan, journal, stop);
+        activity.require(LARGE);
+        for (CompressionType codec : CompressionType.values()) {
+            activity.require(counted(codec));
+        }
+        activity.add(UNACKNOWLEDGED, 0);
+    }
+
+    @Override
+    void round() throws InterruptedException {
+        if (topic.isUsable()) {
+            topic.scan();
+        }
+        createNext();
+        int large = random.nextInt(SMALL_BURSTS);
+        for (int i = 0; i < SMALL_BURSTS && !rest(MAX_REST); i++) {
+            burst(i == large ? large() : small());
+        }
+    }
+
+    @Override
+    void lastRound() {
+        if (!topic.isUsable()) {
+            createNext();
+        }
+        if (burst(small()) < SMALL_REQUESTS) {
+            throw new OutcomeUnknownException(
+                    Refusal.of(ErrorCode.NOT_READY, topic.name() + " did not take a burst of small requests"), null);
+        }
+        burst(large());
+        topic.scan();
+    }
+
+    private void createNext() {
+        if (topic.isUsable()) {
+            topics++;
+        }
+        topic.delete();
+        // A new name, because a request that arrives late names no topic id.
+        topic = topic.name().endsWith("-" + topics) ? topic : topic("-" + topics, 1);
+        topic.create(Map.of());
+    }
+
+    private List<Request> small() {
+        CompressionType[] codecs = CompressionType.values();
+        return IntStream.range(0, SMALL_REQUESTS)
+                .mapToObj(i -> codecs[i % codecs.length])
+                .map(codec -> request(codec, random.nextInt(MAX_SMALL_BYTES), counted(codec)))
+                .toList();
+    }
+
+    private List<Request> large() {
+        return Stream.generate(() -> request(CompressionType.NONE, LARGE_BYTES, LARGE))
+                .limit(LARGE_REQUESTS)
+                .toList();
+    }
+
+    private Request request(CompressionType codec, int bytes, String counted) {
+        CheckedValue value = newValue("k", bytes);
+        MemoryRecords batch = MemoryRecords.withRecords(
+                Compression.of(codec).build(),
+                new SimpleRecord(System.currentTimeMillis(), value.keyBytes(), value.encode()));
+        return new Request(journal.newProcess(), value.value(), batch, counted);
+    }
+
+    private static String counted(CompressionType codec) {
+        return codec == CompressionType.NONE ? "uncompressed" : codec.name;
+    }
+
+    /** Returns the number of acknowledged requests. */
+    private int burst(List<Request> requests) {
+        Node leader = leader().orElse(null);
+        if (leader == null) {
+            return 0;
+        }
+        List<Request> sent = new ArrayList<>();
+        int answered = 0;
+        int acknowledged = 0;
+        try (ProduceConnection connection = new ProduceConnection()) {
+            connection.connect(leader);
+            send(connection, requests, sent);
+            for (; answered < sent.size(); answered++) {
+                acknowledged += answered(sent.get(answered), connection.receive()) ? 1 : 0;
+            }
+        } catch (IOException e) {
+            sent.subList(answered, sent.size())
+                    .forEach(request -> failed(
+                            request,
+                            new OutcomeUnknownException(Refusal.of(ErrorCode.CONNECTION_LOST, e.toString()), e)));
+        }
+        return acknowledged;
+    }
+
+    private Optional<Node> leader() {
+        try {
+            return Optional.ofNullable(topic.describe().partitions().get(0).leader())
+                    .filter(node -> !node.isEmpty());
+        } catch (RaftlogException recorded) {
+            return Optional.empty();
+        }
+    }
+
+    private void send(ProduceConnection connection, List<Request> requests, List<Request> sent) {
+        long id = -journal.newProcess();
+        Details details = Details.of("conn", id).with("pid", id).with("untimed", true);
+        try {
+            for (Request request : requests) {
+                journal.recorder()
+                        .invoke(request.process(), "send", asked(request), details.with("prog", (long) sent.size()));
+                sent.add(request);
+                connection.send(partition(), request.batch());
+            }
+        } catch (IOException e) {
+            // The node may have answered some before it closed the connection.
+        }
+    }
+
+    /** Returns whether it is acknowledged. */
+    private boolean answered(Request request, PartitionProduceResponse answer) {
+        Errors error = Errors.forCode(answer.errorCode());
+        if (error == Errors.NONE) {
+            EventPayload sent = Journal.sent(topic.recorded(partition()), answer.baseOffset(), request.value());
+            journal.recorder().ok(request.process(), "send", sent, Details.NONE);
+            activity.add(request.counted(), 1);
+            return true;
+        }
+        failed(request, KafkaFailures.translated(error.exception(answer.errorMessage())));
+        return false;
+    }
+
+    private void failed(Request request, RaftlogException failure) {
+        journal.failed(request.process(), "send", asked(request), Details.NONE, failure);
+        activity.add(UNACKNOWLEDGED, 1);
+    }
+
+    private EventPayload asked(Request request) {
+        return Journal.asked(topic.recorded(partition()), request.value());
+    }
+
+    private TopicPartition partition() {
+        return new TopicPartition(topic.name(), 0);
+    }
+}

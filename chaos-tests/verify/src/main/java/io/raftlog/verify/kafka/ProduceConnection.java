@@ -1,0 +1,89 @@
+package io.raftlog.verify.kafka;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ProduceRequest;
+import org.apache.kafka.common.requests.ProduceResponse;
+import org.apache.kafka.common.requests.RequestHeader;
+
+/**
+ * One connection for {@code Produce} requests that do not wait for each other. Kafka's client cannot serve here: it hides
+ * which connection a request took, and its retries.
+ *
+ * <p>Confined to one thread.
+ */
+final class ProduceConnection implements AutoCloseable {
+    /** The first version with tagged fields; Kafka has it since 2.8. */
+    private static final short VERSION = 9;
+
+    private static final int CONNECT_TIMEOUT_MS = 5_000;
+    private static final int LIFETIME_MS = 30_000;
+
+    private final Socket socket = new Socket();
+    private int sent;
+    private int received;
+
+    /** Every call fails once the connection is half a minute old: a blocked write has no other timeout. */
+    void connect(Node node) throws IOException {
+        CompletableFuture.runAsync(this::close, CompletableFuture.delayedExecutor(LIFETIME_MS, TimeUnit.MILLISECONDS));
+        socket.connect(new InetSocketAddress(node.host(), node.port()), CONNECT_TIMEOUT_MS);
+        socket.setTcpNoDelay(true);
+    }
+
+    /** With {@code acks=all}. Blocks while the node does not read. */
+    void send(TopicPartition partition, MemoryRecords batch) throws IOException {
+        var data = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(LIFETIME_MS);
+        data.topicData()
+                .add(new ProduceRequestData.TopicProduceData()
+                        .setName(partition.topic())
+                        .setPartitionData(List.of(new ProduceRequestData.PartitionProduceData()
+                                .setIndex(partition.partition())
+                                .setRecords(batch))));
+        ByteBuffer request = new ProduceRequest(data, VERSION).serializeWithHeader(header(sent++));
+        socket.getOutputStream()
+                .write(ByteBuffer.allocate(Integer.BYTES + request.remaining())
+                        .putInt(request.remaining())
+                        .put(request)
+                        .array());
+    }
+
+    /** The answer to the oldest request that has none. */
+    PartitionProduceResponse receive() throws IOException {
+        var in = new DataInputStream(socket.getInputStream());
+        byte[] frame = new byte[in.readInt()];
+        in.readFully(frame);
+        var response = (ProduceResponse) AbstractResponse.parseResponse(ByteBuffer.wrap(frame), header(received++));
+        return response.data()
+                .responses()
+                .iterator()
+                .next()
+                .partitionResponses()
+                .get(0);
+    }
+
+    private static RequestHeader header(int correlationId) {
+        return new RequestHeader(ApiKeys.PRODUCE, VERSION, "verify", correlationId);
+    }
+
+    @Override
+    public void close() {
+        try {
+            socket.close();
+        } catch (IOException e) {
+            // Nothing more is read or written.
+        }
+    }
+}

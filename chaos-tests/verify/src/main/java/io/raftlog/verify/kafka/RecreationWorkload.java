@@ -1,0 +1,77 @@
+package io.raftlog.verify.kafka;
+
+import io.raftlog.client.error.RaftlogException;
+import io.raftlog.verify.Journal;
+import io.raftlog.verify.Stop;
+import io.raftlog.verify.WorkloadPlan;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.config.TopicConfig;
+
+/**
+ * A topic that is deleted and created again under one name, with one producer and one group throughout. Each incarnation
+ * is scanned before it is deleted, and has the next {@code compression.type}.
+ */
+final class RecreationWorkload extends TopicWorkload {
+    private static final String CREATED = "incarnations";
+    private static final int PARTITIONS = 2;
+    private static final Duration MAX_REST = Duration.ofSeconds(6);
+    private static final List<String> COMPRESSION_TYPES =
+            List.of("producer", "gzip", "snappy", "lz4", "zstd", "uncompressed");
+
+    /** Replicas learn of a deletion after it is answered, in Kafka too. Until then they acknowledge records. */
+    private static final Duration AFTER_DELETION = Duration.ofSeconds(2);
+
+    private final RecordedTopic topic;
+    private final TopicWriter writer;
+    private final RestingGroup group;
+    private int created;
+
+    RecreationWorkload(KafkaLibrary library, WorkloadPlan plan, Journal journal, Stop stop) {
+        super("recreated", library, plan, journal, stop);
+        activity.require(CREATED);
+        this.topic = topic("", PARTITIONS);
+        this.writer = new TopicWriter(this, topic);
+        this.group = new RestingGroup(this, topic, "earliest");
+    }
+
+    @Override
+    void round() throws InterruptedException {
+        if (topic.isUsable()) {
+            topic.scan();
+        }
+        createNext();
+        writer.writeSome();
+        group.resume();
+        rest(MAX_REST);
+    }
+
+    @Override
+    void lastRound() throws InterruptedException {
+        round();
+        topic.scan();
+    }
+
+    private void createNext() throws InterruptedException {
+        try {
+            topic.delete();
+            if (created > 0) {
+                Thread.sleep(AFTER_DELETION.toMillis());
+            }
+            topic.create(Map.of(
+                    TopicConfig.COMPRESSION_TYPE_CONFIG, COMPRESSION_TYPES.get(created % COMPRESSION_TYPES.size())));
+        } catch (RaftlogException e) {
+            // Its requests for metadata may have created the topic.
+            writer.close();
+            throw e;
+        }
+        created++;
+        activity.add(CREATED, 1);
+    }
+
+    @Override
+    public void end() {
+        writer.close();
+    }
+}

@@ -1,0 +1,113 @@
+package io.raftlog.verify.kafka;
+
+import io.raftlog.verify.Journal;
+import io.raftlog.verify.Stop;
+import io.raftlog.verify.WorkloadPlan;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.TopicConfig;
+
+/**
+ * A quiet topic whose records are deleted while its groups rest, so that their committed offsets and leader epochs point
+ * to records that are gone. One group has Kafka's default reset policy, {@code latest}, and reads in every round. The
+ * other has {@code earliest} and misses some rounds, so the log start passes its offsets.
+ */
+final class RestingWorkload extends TopicWorkload {
+    /** What deletes the records. */
+    enum Deletion {
+        TRIM,
+        RETENTION
+    }
+
+    private static final String DELETED = "deleted";
+    private static final int PARTITIONS = 3;
+    private static final Duration RETENTION = Duration.ofSeconds(6);
+    private static final Duration MAX_REST = Duration.ofSeconds(10);
+
+    /** Kafka checks retention every five minutes by default, and a restart resets that interval. */
+    private static final Duration EXPIRY_PERIOD = Duration.ofMinutes(12);
+
+    private final Deletion deletion;
+    private final RecordedTopic topic;
+    private final TopicWriter writer;
+    private final RestingGroup latest;
+    private final RestingGroup earliest;
+
+    private boolean hasOffsets;
+    private long deleted;
+
+    RestingWorkload(Deletion deletion, KafkaLibrary library, WorkloadPlan plan, Journal journal, Stop stop) {
+        super(deletion == Deletion.TRIM ? "trimmed" : "expiring", library, plan, journal, stop);
+        this.deletion = deletion;
+        this.topic = topic("", PARTITIONS);
+        this.writer = new TopicWriter(this, topic);
+        this.latest = new RestingGroup(this, topic, "latest");
+        this.earliest = new RestingGroup(this, topic, "earliest");
+        if (deletion == Deletion.TRIM) {
+            activity.require(DELETED);
+        } else {
+            activity.requireEvery(EXPIRY_PERIOD, DELETED);
+        }
+        activity.add(RestingGroup.NEW_LEADER, 0);
+    }
+
+    @Override
+    void round() throws InterruptedException {
+        writeAndRead(random.nextBoolean());
+        if (deletion == Deletion.RETENTION) {
+            stop.await(RETENTION);
+        }
+        rest(MAX_REST);
+    }
+
+    @Override
+    void lastRound() {
+        writeAndRead(true);
+        topic.scan();
+    }
+
+    private void writeAndRead(boolean bothGroups) {
+        if (!topic.isUsable()) {
+            topic.delete();
+            topic.create(
+                    deletion == Deletion.TRIM
+                            ? Map.of()
+                            : Map.of(
+                                    TopicConfig.RETENTION_MS_CONFIG,
+                                    String.valueOf(RETENTION.toMillis()),
+                                    TopicConfig.SEGMENT_MS_CONFIG,
+                                    "1000"));
+        }
+        if (!hasOffsets) {
+            latest.resume();
+            hasOffsets = true;
+        }
+        writer.writeSome();
+        RestingGroup.Resumed resumed = latest.resume();
+        countDeleted(resumed.logStarts());
+        if (bothGroups) {
+            earliest.resume();
+        }
+        if (deletion == Deletion.TRIM) {
+            // One partition keeps a record, so that its log starts within a batch.
+            Map<TopicPartition, Long> starts = new HashMap<>(resumed.committed());
+            starts.computeIfPresent(topic.partitions().get(0), (partition, end) -> end - 1);
+            topic.trim(starts);
+            countDeleted(starts);
+        }
+    }
+
+    private void countDeleted(Map<TopicPartition, Long> logStarts) {
+        long total = Math.max(
+                deleted, logStarts.values().stream().mapToLong(Long::longValue).sum());
+        activity.add(DELETED, total - deleted);
+        deleted = total;
+    }
+
+    @Override
+    public void end() {
+        writer.close();
+    }
+}

@@ -1,0 +1,100 @@
+package io.raftlog.verify.kafka;
+
+import io.raftlog.client.error.RaftlogException;
+import io.raftlog.verify.Activity;
+import io.raftlog.verify.CheckedValue;
+import io.raftlog.verify.Client;
+import io.raftlog.verify.Journal;
+import io.raftlog.verify.Stop;
+import io.raftlog.verify.WorkloadPlan;
+import java.time.Duration;
+import java.util.Random;
+
+/**
+ * A client with a topic of its own. It works in rounds; one that fails is given up, and the next begins where the topic
+ * is then.
+ *
+ * <p>Confined to one thread at a time.
+ */
+abstract class TopicWorkload implements Client {
+    private static final String ROUNDS = "rounds";
+
+    /** The lane of these records' values. Each workload has its own partitions. */
+    private static final int LANE = 3_000;
+
+    private static final Duration FINISH_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(500);
+
+    final KafkaLibrary library;
+    final Journal journal;
+    final Stop stop;
+    final Activity activity;
+    final Random random;
+
+    private final String name;
+    private final WorkloadPlan plan;
+    private long values;
+
+    TopicWorkload(String name, KafkaLibrary library, WorkloadPlan plan, Journal journal, Stop stop) {
+        this.name = name;
+        this.library = library;
+        this.plan = plan;
+        this.journal = journal;
+        this.stop = stop;
+        this.activity = journal.activity(name).require(ROUNDS);
+        this.random = new Random(plan.seed() * 53 + name.hashCode());
+    }
+
+    /** One round among the faults, with the pause that follows it. */
+    abstract void round() throws InterruptedException;
+
+    /** The round after the last restart, which ends with the final scan. It is repeated if it fails. */
+    abstract void lastRound() throws InterruptedException;
+
+    @Override
+    public final String name() {
+        return name;
+    }
+
+    @Override
+    public final void life() throws InterruptedException {
+        round();
+        activity.add(ROUNDS, 1);
+    }
+
+    @Override
+    public final void finish() throws InterruptedException {
+        long deadline = System.nanoTime() + FINISH_TIMEOUT.toNanos();
+        try {
+            while (true) {
+                try {
+                    lastRound();
+                    activity.add(ROUNDS, 1);
+                    return;
+                } catch (RaftlogException e) {
+                    if (System.nanoTime() - deadline > 0) {
+                        throw e;
+                    }
+                    Thread.sleep(RETRY_BACKOFF.toMillis());
+                }
+            }
+        } finally {
+            end();
+        }
+    }
+
+    /** A topic that is not created yet, with this workload's name and a suffix. */
+    final RecordedTopic topic(String suffix, int partitions) {
+        return new RecordedTopic(library, journal, plan.ownName(name + suffix), partitions, plan.replicationFactor());
+    }
+
+    /** A value that this workload has not used before. */
+    final CheckedValue newValue(String key, int padding) {
+        return new CheckedValue(CheckedValue.value(LANE, values++), key, padding);
+    }
+
+    /** Pauses for a random time up to {@code max}; returns whether it is time to stop. */
+    final boolean rest(Duration max) throws InterruptedException {
+        return stop.await(Duration.ofMillis(random.nextLong(max.toMillis())));
+    }
+}

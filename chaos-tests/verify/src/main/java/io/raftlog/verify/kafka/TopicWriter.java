@@ -1,0 +1,149 @@
+package io.raftlog.verify.kafka;
+
+import io.raftlog.client.error.RaftlogException;
+import io.raftlog.history.Details;
+import io.raftlog.history.EventPayload;
+import io.raftlog.verify.CheckedValue;
+import io.raftlog.verify.Journal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.record.internal.CompressionType;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A series of idempotent producers for one topic, each with the next codec. A producer outlives rests, and incarnations
+ * of its topic.
+ *
+ * <p>Confined to one thread.
+ */
+final class TopicWriter implements AutoCloseable {
+    static final String ACKNOWLEDGED = "acknowledged";
+
+    private static final int WRITES_PER_PRODUCER = 3;
+    private static final int MAX_PADDING = 300;
+    private static final int MAX_RECORDS = 20;
+    private static final int REQUEST_TIMEOUT_MS = 4_000;
+    private static final int DELIVERY_TIMEOUT_MS = 30_000;
+
+    /** @param details of its operation in the history */
+    record Write(TopicPartition partition, CheckedValue value, Details details) {}
+
+    private final TopicWorkload workload;
+    private final RecordedTopic topic;
+
+    private @Nullable KafkaSender sender;
+    private int producers;
+    private int writes;
+
+    /** The producer and the position of its next record, in the history. */
+    private long producerId;
+
+    private long program;
+
+    TopicWriter(TopicWorkload workload, RecordedTopic topic) {
+        this.workload = workload;
+        this.topic = topic;
+        this.producers = workload.random.nextInt(CompressionType.values().length);
+        workload.activity.require(ACKNOWLEDGED);
+    }
+
+    /** Writes a few records to each partition. */
+    void writeSome() {
+        List<Write> records = new ArrayList<>();
+        for (TopicPartition partition : topic.partitions()) {
+            for (int i = workload.random.nextInt(MAX_RECORDS); i >= 0; i--) {
+                records.add(new Write(
+                        partition, workload.newValue("k", workload.random.nextInt(MAX_PADDING)), Details.NONE));
+            }
+        }
+        write(records);
+    }
+
+    /** Returns when all are acknowledged. After a failure the producer is closed, and sends nothing again. */
+    void write(List<Write> records) {
+        if (++writes % WRITES_PER_PRODUCER == 0) {
+            close();
+        }
+        KafkaSender current = sender == null ? open() : sender;
+        sender = current;
+        List<CompletableFuture<?>> answers = new ArrayList<>();
+        for (Write record : records) {
+            CompletableFuture<?> answer = send(current, record);
+            answers.add(answer);
+            if (answer.isCompletedExceptionally()) {
+                // Each further send would wait for metadata as long as this one.
+                break;
+            }
+        }
+        try {
+            CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new)).join();
+        } catch (CompletionException e) {
+            close();
+            throw e.getCause() instanceof RaftlogException known ? known : e;
+        }
+    }
+
+    private KafkaSender open() {
+        CompressionType[] codecs = CompressionType.values();
+        producerId = -workload.journal.newProcess();
+        return KafkaSender.idempotent(workload.library.producer(Map.of(
+                ProducerConfig.COMPRESSION_TYPE_CONFIG,
+                codecs[producers++ % codecs.length].name,
+                // A partition that knows nothing of a producer takes any of its batches as the first.
+                ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION,
+                1,
+                ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG,
+                REQUEST_TIMEOUT_MS,
+                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG,
+                DELIVERY_TIMEOUT_MS,
+                ProducerConfig.MAX_BLOCK_MS_CONFIG,
+                DELIVERY_TIMEOUT_MS / 2)));
+    }
+
+    private CompletableFuture<?> send(KafkaSender current, Write write) {
+        Journal journal = workload.journal;
+        CheckedValue value = write.value();
+        boolean tombstone = write.details().has("tombstone");
+        var record = new ProducerRecord<>(
+                topic.name(), write.partition().partition(), value.keyBytes(), tombstone ? null : value.encode());
+        if (tombstone) {
+            record.headers().add(Journal.TOMBSTONE_HEADER, value.encode());
+        }
+        var partition = topic.recorded(write.partition());
+        EventPayload asked = Journal.asked(partition, value.value());
+        long process = journal.newProcess();
+        journal.recorder()
+                .invoke(
+                        process,
+                        "send",
+                        asked,
+                        write.details()
+                                .with("untimed", true)
+                                .with("pid", producerId)
+                                .with("prog", program++));
+        return current.send(record).whenComplete((written, failure) -> {
+            if (failure == null) {
+                journal.recorder()
+                        .ok(process, "send", Journal.sent(partition, written.offset(), value.value()), Details.NONE);
+                workload.activity.add(ACKNOWLEDGED, 1);
+            } else {
+                journal.failed(process, "send", asked, Details.NONE, failure);
+            }
+        });
+    }
+
+    /** The next write opens another producer. */
+    @Override
+    public void close() {
+        if (sender != null) {
+            sender.abandon();
+            sender = null;
+        }
+    }
+}

@@ -1,0 +1,51 @@
+package io.raftlog.verify.nodelog;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A record of a node's log: a line, and the lines that belong to it.
+ *
+ * <p>Immutable.
+ *
+ * @param file the file's name in the node's log directory
+ * @param line the number of its first line, from 1
+ * @param time empty for printed output, like level and logger
+ * @param logger abbreviated, as in the log
+ * @param more the following lines: of the message, or a stack trace
+ */
+public record LogRecord(
+        String file,
+        long line,
+        Optional<Instant> time,
+        String level,
+        String logger,
+        String message,
+        String firstLine,
+        List<String> more) {
+    public LogRecord {
+        more = List.copyOf(more);
+    }
+
+    /** The first line of the exception; empty if there is none. */
+    String thrown() {
+        return more.isEmpty() ? "" : more.get(0);
+    }
+
+    /** The root cause; the exception itself if it has no cause. */
+    String root() {
+        String root = thrown();
+        for (String each : more) {
+            if (each.startsWith(LogRecords.CAUSE)) {
+                root = each;
+            }
+        }
+        return root;
+    }
+
+    /** The record as text, as far as it was kept. */
+    String text() {
+        return firstLine + "\n" + String.join("\n", more);
+    }
+}

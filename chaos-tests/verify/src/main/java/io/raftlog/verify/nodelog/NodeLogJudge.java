@@ -1,0 +1,35 @@
+package io.raftlog.verify.nodelog;
+
+import io.raftlog.checker.InvariantViolations;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Finds records in a node's log that need an explanation and have none: all at level ERROR, and broken invariants at
+ * any level.
+ *
+ * <p>Immutable.
+ */
+public final class NodeLogJudge {
+    private final List<FaultPeriod> faults;
+
+    /** @param faults all faults of the run */
+    public NodeLogJudge(int node, List<FaultPeriod> faults) {
+        this.faults =
+                faults.stream().filter(fault -> fault.nodes().contains(node)).toList();
+    }
+
+    public boolean isUnexplained(LogRecord record) {
+        boolean suspicious = record.level().equals("ERROR")
+                || InvariantViolations.in(record.text()).isPresent();
+        return suspicious && explanation(record).isEmpty();
+    }
+
+    /** Why a record that looks like a defect is expected. */
+    Optional<Explanation> explanation(LogRecord record) {
+        return Arrays.stream(Explanation.values())
+                .filter(each -> each.explains(record, faults))
+                .findFirst();
+    }
+}

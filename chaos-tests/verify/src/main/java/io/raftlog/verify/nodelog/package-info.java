@@ -1,0 +1,5 @@
+/** Reads the logs of nodes and finds what the injected faults do not explain. */
+@NullMarked
+package io.raftlog.verify.nodelog;
+
+import org.jspecify.annotations.NullMarked;

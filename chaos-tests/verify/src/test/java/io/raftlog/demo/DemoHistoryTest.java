@@ -1,0 +1,100 @@
+package io.raftlog.demo;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.history.Read;
+import io.raftlog.history.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** The demo must be able to fail: one example for each figure that it prints. */
+class DemoHistoryTest {
+    private static final Value DAMAGED = Value.UNREADABLE;
+
+    @Test
+    void everythingOnceAndInOrderPasses() {
+        DemoVerdict verdict = verdict(Value.of(0), Value.of(1), Value.of(2), Value.of(3));
+
+        assertThat(verdict).isEqualTo(new DemoVerdict(true, 0, 0, 0, 0, List.of()));
+    }
+
+    @Test
+    void whatIsMissingIsLost() {
+        DemoVerdict verdict = verdict(Value.of(0), Value.of(1), Value.of(2));
+
+        assertThat(verdict.lost()).isEqualTo(1);
+        assertThat(verdict.passed()).isFalse();
+        assertThat(verdict.examples()).isNotEmpty();
+    }
+
+    @Test
+    void whatIsThereTwiceIsDuplicated() {
+        DemoVerdict verdict = verdict(Value.of(0), Value.of(1), Value.of(2), Value.of(3), Value.of(1));
+
+        assertThat(verdict.duplicated()).isEqualTo(1);
+        assertThat(verdict.lost()).isZero();
+        assertThat(verdict.passed()).isFalse();
+    }
+
+    @Test
+    void whatLiesBehindLaterRecordsIsOutOfOrder() {
+        DemoVerdict verdict = verdict(Value.of(0), Value.of(2), Value.of(1), Value.of(3));
+
+        assertThat(verdict.outOfOrder()).isEqualTo(1);
+        assertThat(verdict.lost()).isZero();
+        assertThat(verdict.passed()).isFalse();
+    }
+
+    @Test
+    void whatComesBackWithOtherBytesIsAltered() {
+        DemoVerdict verdict = verdict(Value.of(0), Value.of(1), Value.of(2), DAMAGED);
+
+        assertThat(verdict.altered()).isEqualTo(1);
+        assertThat(verdict.passed()).isFalse();
+    }
+
+    @Test
+    void aRecordIsKnownByItsHeaderOnlyIfItsBytesAreThose() {
+        byte[] header = DemoHistory.header(record(7)).value();
+
+        assertThat(DemoHistory.idOf(header, bytes("key"), bytes("value 7"))).isEqualTo(Value.of(7));
+        assertThat(DemoHistory.idOf(header, bytes("key"), bytes("value 8"))).isEqualTo(DAMAGED);
+        assertThat(DemoHistory.idOf(header, bytes("yek"), bytes("value 7"))).isEqualTo(DAMAGED);
+        assertThat(DemoHistory.idOf(null, bytes("key"), bytes("value 7"))).isEqualTo(DAMAGED);
+    }
+
+    /** Of four records acknowledged in their order, and these read from the first offset on. */
+    private static DemoVerdict verdict(Value... read) {
+        DemoHistory history = new DemoHistory("t", 1);
+        for (int id = 0; id < 4; id++) {
+            history.sending(record(id));
+        }
+        List<Read> reads = new ArrayList<>();
+        for (Value value : read) {
+            reads.add(new Read(reads.size(), value));
+        }
+        for (int id = 0; id < 4; id++) {
+            Value sent = Value.of(id);
+            long offset = reads.stream()
+                    .filter(found -> found.value().equals(sent))
+                    .mapToLong(Read::offset)
+                    .findFirst()
+                    .orElse(id);
+            history.sent(record(id), offset);
+        }
+        history.reading();
+        history.read(Map.of("t/0", reads));
+        return history.verdict();
+    }
+
+    private static DemoRecord record(long id) {
+        return new DemoRecord(id, bytes("key"), bytes("value " + id));
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(UTF_8);
+    }
+}

@@ -1,0 +1,54 @@
+package io.raftlog.fault;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.raftlog.fault.disk.LoopDisk;
+import io.raftlog.fault.net.NodeCables;
+import io.raftlog.fault.system.SystemTool;
+import io.raftlog.tier.Slow;
+import io.raftlog.tools.cluster.LocalCluster;
+import io.raftlog.tools.cluster.LocalClusterException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Disks and networks of nodes outlive the process, unless they are taken away whatever happens. */
+@Slow("a cluster on disks and cables")
+class TestbedClosingTest {
+    @TempDir
+    private Path folder;
+
+    @Test
+    void disksAndCablesGoEvenIfTheNodesCannotBeStopped() throws Exception {
+        assumeTrue(LoopDisk.unavailable().isEmpty(), () -> "no disks: " + LoopDisk.unavailable());
+        assumeTrue(NodeCables.unavailable().isEmpty(), () -> "no cables: " + NodeCables.unavailable());
+        NodeCables cables = NodeCables.laidTo(1);
+        String namespace =
+                requireNonNull(cables.places().get(1)).networkNamespace().orElseThrow();
+        LocalCluster cluster = LocalCluster.create(
+                folder.resolve("cluster"),
+                LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(21_600).withPlaces(cables.places()));
+        Testbed testbed = Testbed.withDisks(cluster, 7, folder.resolve("disks"), cables);
+        assertThat(SystemTool.run("ip", "netns", "list")).contains(namespace);
+        assertThat(mounts()).contains(folder.toString());
+
+        try (FileChannel lock = FileChannel.open(folder.resolve("cluster/cluster.lock"), StandardOpenOption.WRITE)) {
+            lock.lock();
+            assertThatThrownBy(testbed::close).isInstanceOf(LocalClusterException.class);
+        }
+
+        assertThat(SystemTool.run("ip", "netns", "list")).doesNotContain(namespace);
+        assertThat(mounts()).doesNotContain(folder.toString());
+        cluster.destroy();
+    }
+
+    private static String mounts() throws Exception {
+        return Files.readString(Path.of("/proc/self/mounts"));
+    }
+}

@@ -1,0 +1,120 @@
+package io.raftlog.verify;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.history.Details;
+import io.raftlog.history.EventPayload;
+import io.raftlog.history.HistoryRecorder;
+import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ErrorCode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Members of a group and sends, as a run records them. */
+class CheckerResultTest {
+    private static final String GROUP = "verify";
+    private static final TopicPartition MOVED = new TopicPartition("orders", 0);
+    private static final TopicPartition KEPT = new TopicPartition("orders", 1);
+    private static final int SLOW = 1;
+    private static final int NEXT = 2;
+    private static final int SENDING = 3;
+
+    @TempDir
+    Path folder;
+
+    private final AtomicLong clock = new AtomicLong();
+    private HistoryRecorder recorder;
+
+    @BeforeEach
+    void create() throws IOException {
+        recorder = HistoryRecorder.create(folder.resolve("history.jsonl"), clock::incrementAndGet);
+        joined(SLOW, 3, MOVED, KEPT);
+        joined(NEXT, 4, MOVED);
+    }
+
+    @Test
+    void aCommitOfWhatAnotherMemberHasBeenGivenSinceIsFound() throws IOException {
+        committed(SLOW, 3, MOVED);
+
+        CheckerResult judgement = judgement();
+
+        assertThat(judgement.verdict()).isEqualTo("invalid");
+        assertThat(judgement.anomalies()).containsOnly(Map.entry("zombie-commit", 1L));
+        assertThat(judgement.examples())
+                .singleElement()
+                .asString()
+                .contains(
+                        "verify orders/0: a commit of generation 3 was accepted after generation 4 had been given it");
+    }
+
+    @Test
+    void aMemberThatIsBehindCommitsWhatItStillHas() throws IOException {
+        committed(SLOW, 3, KEPT);
+        committed(NEXT, 4, MOVED);
+
+        assertThat(judgement().verdict()).isEqualTo("valid");
+    }
+
+    @Test
+    void aMemberThatJoinsAgainHasNoGeneration() throws IOException {
+        committed(SLOW, 0, MOVED);
+
+        assertThat(judgement().verdict()).isEqualTo("valid");
+    }
+
+    @Test
+    void aClusterThatTakesNothingToTheEndIsUnavailable() throws IOException {
+        sent(1);
+        inVain(2, ErrorCode.NOT_SENT);
+
+        assertThat(judgement().anomalies()).containsOnly(Map.entry("unavailable", 1L));
+    }
+
+    @Test
+    void aClusterThatRefusesWhatIsTooLargeIsNot() throws IOException {
+        sent(1);
+        inVain(2, ErrorCode.RECORD_TOO_LARGE);
+
+        assertThat(judgement().verdict()).isEqualTo("valid");
+    }
+
+    private void sent(long value) {
+        recorder.invoke(SENDING, "send", Journal.asked(KEPT, value), Details.NONE);
+        recorder.ok(SENDING, "send", Journal.sent(KEPT, 0, value), Details.NONE);
+    }
+
+    /** After a long time. */
+    private void inVain(long value, ErrorCode error) {
+        EventPayload asked = Journal.asked(KEPT, value);
+        recorder.invoke(SENDING, "send", asked, Details.NONE);
+        clock.addAndGet(Duration.ofMinutes(1).toNanos());
+        recorder.fail(SENDING, "send", asked, Details.of("err", error.name()));
+    }
+
+    private void joined(int member, long epoch, TopicPartition... partitions) {
+        EventPayload keys = EventPayload.keys(
+                List.of(partitions).stream().map(TopicScan::key).toList());
+        record(member, "joined", keys, GroupWorkloadMember.inGeneration(GROUP, epoch));
+    }
+
+    private void committed(int member, long epoch, TopicPartition partition) {
+        record(member, "commit", Journal.offsets(Map.of(partition, 7L)), GroupWorkloadMember.committing(GROUP, epoch));
+    }
+
+    private void record(int member, String function, EventPayload payload, Details details) {
+        recorder.invoke(member, function, payload, details);
+        recorder.ok(member, function, payload, details);
+    }
+
+    private CheckerResult judgement() throws IOException {
+        recorder.close();
+        return CheckerResult.of(folder.resolve("history.jsonl"), CheckerResult.config(GROUP));
+    }
+}

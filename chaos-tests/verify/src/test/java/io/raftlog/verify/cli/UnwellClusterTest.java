@@ -1,0 +1,59 @@
+package io.raftlog.verify.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.tier.Slow;
+import io.raftlog.tools.cluster.LocalCluster;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The output of commands if one node of a cluster is down. */
+@Slow("waits until a node has been missed")
+class UnwellClusterTest {
+    @TempDir
+    private static Path folder;
+
+    private static LocalCluster cluster;
+
+    private final TestStdio run = TestStdio.create(folder, Map.of(), "");
+
+    @BeforeAll
+    static void startAndKill() {
+        cluster = LocalCluster.create(folder.resolve("cluster"), LocalCluster.Layout.DEFAULT.withFirstPort(22_081));
+        cluster.start();
+        cluster.kill(3);
+    }
+
+    @AfterAll
+    static void destroy() {
+        cluster.destroy();
+    }
+
+    @Test
+    void nothingIsVerifiedAndItIsToldWhereToLook() {
+        int exit = run.run("verify", "-b", cluster.bootstrapServers(), "--timeout", "15s", "--seed", "7");
+
+        assertThat(exit).as(run.said()).isEqualTo(4);
+        assertThat(run.said())
+                .contains("RL-2004 the cluster is not healthy: ")
+                .contains("node 3")
+                .contains("raftlog cluster health -b " + cluster.bootstrapServers());
+    }
+
+    @Test
+    void aNodeThatDoesNotAnswerIsListedAsSuch() {
+        assertThat(run.run("node", "list", "-b", cluster.bootstrapServers()))
+                .as(run.said())
+                .isZero();
+
+        assertThat(run.printed().lines().skip(1))
+                .satisfiesExactly(
+                        one -> assertThat(one).contains(" active ").doesNotContain("unreachable"),
+                        two -> assertThat(two).contains(" active ").doesNotContain("unreachable"),
+                        three -> assertThat(three).contains(" active, unreachable "));
+    }
+}

@@ -1,0 +1,148 @@
+package io.raftlog.tools.cli;
+
+import io.raftlog.tools.Units;
+import io.raftlog.tools.cli.command.Size;
+import io.raftlog.tools.cli.command.Stdio;
+import io.raftlog.tools.cli.command.Subcommand;
+import io.raftlog.tools.cli.format.LogPosition;
+import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.cli.output.ErrorReport;
+import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.cli.output.Stdout;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Help.Ansi;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.UnmatchedArgumentException;
+
+/** The entry point of the {@code raftlog} command. */
+public final class Main {
+    private Main() {}
+
+    /** Runs one command and exits with its code. */
+    public static void main(String[] arguments) {
+        if (List.of(arguments).contains("-v") || List.of(arguments).contains("-vv")) {
+            // Must be set before the first logger is created.
+            System.setProperty("raftlog.log.level", List.of(arguments).contains("-vv") ? "DEBUG" : "INFO");
+        }
+        int exitCode = run(Stdio.ofProcess(), arguments);
+        // Exits instead of returning: a library's thread must not keep a finished command alive.
+        System.exit(exitCode);
+    }
+
+    /** Runs one command and returns its exit code. */
+    public static int run(Stdio stdio, String... arguments) {
+        RaftlogCommand root = new RaftlogCommand(stdio);
+        try {
+            requireText(stdio, arguments);
+            StringWriter help = new StringWriter();
+            int exitCode = commandLine(root).setOut(new PrintWriter(help)).execute(arguments);
+            stdio.out().write(help.toString().getBytes(StandardCharsets.UTF_8));
+            // Also the output of a command that failed later.
+            stdio.out().flush();
+            return exitCode;
+        } catch (CommandFailure unfit) {
+            return report(unfit, root);
+        }
+    }
+
+    /** Java replaces bytes that are invalid in the locale's encoding by U+FFFD. Two keys could silently become one. */
+    private static void requireText(Stdio stdio, String... arguments) {
+        Stream<String> settings = stdio.environment().entrySet().stream()
+                .filter(each -> each.getKey().startsWith("RAFTLOG_"))
+                .map(Map.Entry::getValue);
+        Stream.of(Stream.of(arguments), settings, Stream.of(stdio.directory().toString()))
+                .flatMap(each -> each)
+                .filter(each -> each.indexOf('\uFFFD') >= 0)
+                .findFirst()
+                .ifPresent(each -> {
+                    throw CommandFailure.usage(
+                            "\"" + each + "\" has bytes that are invalid in this locale's encoding, "
+                                    + System.getProperty("sun.jnu.encoding"),
+                            "use a locale with UTF-8:  export LC_ALL=C.UTF-8",
+                            "keys and values of any bytes can come from standard input");
+                });
+    }
+
+    /** The whole command tree, also for completion and documentation. */
+    static CommandLine commandLine(Stdio stdio) {
+        return commandLine(new RaftlogCommand(stdio));
+    }
+
+    private static CommandLine commandLine(RaftlogCommand root) {
+        Stdio stdio = root.stdio();
+        CommandLine line = new CommandLine(root);
+        // First, because a setting reaches only the subcommands that exist already.
+        RaftlogCommand.subcommands().forEach(line::addSubcommand);
+        line.setCaseInsensitiveEnumValuesAllowed(true)
+                // An id, a key or a position may begin with @.
+                .setExpandAtFiles(false)
+                .setUsageHelpAutoWidth(true)
+                .setUsageHelpLongOptionsMaxWidth(32)
+                .setErr(stdio.err())
+                .registerConverter(Duration.class, converted(Units::parseDuration))
+                .registerConverter(Size.class, converted(text -> new Size(Units.parseBytes(text))))
+                .registerConverter(LogPosition.class, converted(text -> LogPosition.parse(text, Instant.now())))
+                .setParameterExceptionHandler((failure, given) -> refuse(failure, stdio))
+                .setExecutionExceptionHandler((failure, command, parsed) -> report(failure, root));
+        boolean colour = stdio.terminals().contains("out")
+                && stdio.environment().getOrDefault("NO_COLOR", "").isEmpty();
+        return line.setColorScheme(CommandLine.Help.defaultColorScheme(colour ? Ansi.ON : Ansi.OFF));
+    }
+
+    private static <T> CommandLine.ITypeConverter<T> converted(java.util.function.Function<String, T> parse) {
+        return text -> {
+            try {
+                return parse.apply(text);
+            } catch (IllegalArgumentException | ArithmeticException e) {
+                throw new CommandLine.TypeConversionException(String.valueOf(e.getMessage()));
+            }
+        };
+    }
+
+    private static int refuse(ParameterException failure, Stdio stdio) {
+        if (isNounAlone(failure)) {
+            failure.getCommandLine().usage(stdio.err());
+            return ExitCode.USAGE.number();
+        }
+        stdio.err().println("raftlog: " + failure.getMessage());
+        List<String> meant =
+                failure instanceof UnmatchedArgumentException unmatched ? unmatched.getSuggestions() : List.of();
+        if (!meant.isEmpty()) {
+            stdio.err().println("  did you mean: " + String.join(", ", meant));
+        }
+        stdio.err()
+                .println("  see: " + failure.getCommandLine().getCommandSpec().qualifiedName() + " --help");
+        return ExitCode.USAGE.number();
+    }
+
+    /** {@code raftlog} or {@code raftlog topic} without a verb shows the help instead of an error. */
+    private static boolean isNounAlone(ParameterException failure) {
+        return failure.getClass() == ParameterException.class
+                && !(failure.getCommandLine().getCommand() instanceof Subcommand);
+    }
+
+    private static int report(Exception failure, RaftlogCommand root) {
+        if (failure instanceof Stdout.ReaderGone) {
+            return ExitCode.OK.number();
+        }
+        Stdio stdio = root.stdio();
+        ErrorReport report = ErrorReport.of(failure);
+        if (root.global().output.isText()) {
+            report.lines().forEach(stdio.err()::println);
+        } else {
+            stdio.err().println(report.json());
+        }
+        if (root.global().verbosity.length > 0) {
+            failure.printStackTrace(stdio.err());
+        }
+        return report.exitCode().number();
+    }
+}

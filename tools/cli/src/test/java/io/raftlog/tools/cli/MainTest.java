@@ -1,0 +1,227 @@
+package io.raftlog.tools.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.tools.cluster.LocalCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Commands that need no cluster, from arguments to output and exit code. */
+class MainTest {
+    private final TestStdio run = TestStdio.create();
+
+    @Test
+    void aCodeIsExplained() {
+        assertThat(run.run("explain", "RL-1004")).isZero();
+
+        assertThat(run.printed()).startsWith("RL-1004 UNKNOWN_TOPIC\n  There is no such topic.");
+        assertThat(run.said()).isEmpty();
+    }
+
+    @Test
+    void aCodeAsJsonHasAStableShape() {
+        assertThat(run.run("explain", "5001", "-o", "jsonl")).isZero();
+
+        assertThat(run.printed())
+                .isEqualTo(
+                        "{\"code\":\"RL-5001\",\"name\":\"TIMED_OUT\",\"meaning\":\"No answer within the deadline; it"
+                                + " may have been carried out.\",\"retriable\":true,\"outcome\":\"unknown\"}\n");
+    }
+
+    @Test
+    void aNoticeOfANodeIsExplainedAsThat() {
+        assertThat(run.run("explain", "RL-4013")).isZero();
+
+        assertThat(run.printed()).contains("No request fails with it").doesNotContain("will fail again");
+    }
+
+    @Test
+    void whatDoesNotExistIsExitThreeWithNothingOnStandardOutput() {
+        assertThat(run.run("explain", "RL-9999")).isEqualTo(3);
+
+        assertThat(run.printed()).isEmpty();
+        assertThat(run.said()).startsWith("RL-5007 there is no error code RL-9999\n  list them:  raftlog explain");
+    }
+
+    @Test
+    void aMistypedConfigurationKeyIsToldWhatWasMeant() {
+        assertThat(run.run("config", "explain", "nodeid")).isEqualTo(3);
+
+        assertThat(run.said()).contains("did you mean: node.id");
+    }
+
+    @Test
+    void aMistypedCommandIsUsage() {
+        assertThat(run.run("topic", "lst")).isEqualTo(2);
+
+        assertThat(run.said()).contains("did you mean: list").contains("see: raftlog topic --help");
+    }
+
+    @Test
+    void aNounAloneShowsItsVerbs() {
+        assertThat(run.run("topic")).isEqualTo(2);
+
+        assertThat(run.said()).contains("Usage: raftlog topic").contains("describe");
+    }
+
+    @Test
+    void globalOptionsMayStandBeforeOrBehindTheCommand() {
+        assertThat(run.run("-o", "json", "version")).isZero();
+        assertThat(run.run("version", "-o", "json")).isZero();
+
+        String[] documents = run.printed().split("(?<=\\})\n");
+        assertThat(documents).hasSize(2);
+        assertThat(documents[0]).isEqualTo(documents[1]);
+    }
+
+    @Test
+    void aBadValueNamesTheRule() {
+        assertThat(run.run("consume", "t", "--from", "middle")).isEqualTo(2);
+
+        assertThat(run.said()).contains("\"middle\" is not a position: start, end");
+    }
+
+    @Test
+    void noNodeAnsweringIsExitFourAndAnObjectWhereJsonIsAskedFor() {
+        int exit = run.run("topic", "list", "-b", "127.0.0.1:1", "--timeout", "500ms", "-o", "json");
+
+        assertThat(exit).isEqualTo(4);
+        assertThat(run.printed()).isEmpty();
+        assertThat(run.said()).startsWith("{\"error\":{\"code\":\"RL-5003\"").contains("127.0.0.1:1");
+    }
+
+    @Test
+    void aLocalClusterThatWasNeverMadeIsNotFound(@TempDir Path folder) {
+        TestStdio here = TestStdio.create(folder, Map.of(), "");
+
+        assertThat(here.run("local", "status")).isEqualTo(3);
+
+        assertThat(here.said())
+                .isEqualTo("RL-5007 there is no local cluster in .raftlog/local\n  make one:  raftlog local start\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"topic delete orders --yes", "topic list", "produce orders", "bench produce"})
+    void aClusterThatIsKeptHereAndDoesNotRunIsNotReplacedByAnother(String command, @TempDir Path folder) {
+        String clusterId = LocalCluster.create(folder.resolve("c"), LocalCluster.Layout.DEFAULT.withFirstPort(22_000))
+                .clusterId();
+        TestStdio here = TestStdio.create(folder, Map.of("RAFTLOG_DATA", "c"), "");
+
+        assertThat(here.run(command.split(" "))).isEqualTo(4);
+
+        assertThat(here.said())
+                .startsWith("RL-5003 the cluster " + clusterId + " in " + folder.resolve("c") + " does not run\n")
+                .contains("raftlog local start");
+    }
+
+    @Test
+    void whereNoClusterIsNamedAndNoneIsKeptNoneIsGuessed(@TempDir Path folder) {
+        TestStdio here = TestStdio.create(folder, Map.of(), "");
+
+        assertThat(here.run("topic", "delete", "orders", "--yes")).isEqualTo(2);
+
+        assertThat(here.said()).startsWith("raftlog: no cluster is named").contains("-b HOST:PORT");
+    }
+
+    @Test
+    void whatJavaCouldNotDecodeIsRefusedWhereverItStands() {
+        String lost = "m\uFFFD\uFFFDller";
+        TestStdio elsewhere = TestStdio.create(Path.of("/", lost), Map.of(), "");
+        TestStdio configured = TestStdio.create(Path.of("/"), Map.of("RAFTLOG_DATA", lost), "");
+
+        assertThat(run.run("produce", "t", "-k", lost)).isEqualTo(2);
+        assertThat(elsewhere.run("version")).isEqualTo(2);
+        assertThat(configured.run("version")).isEqualTo(2);
+
+        assertThat(run.said()).contains("invalid in this locale's encoding").contains("LC_ALL=C.UTF-8");
+    }
+
+    @Test
+    void destroyingNeedsToBeConfirmed(@TempDir Path folder) {
+        LocalCluster.create(folder.resolve("c"), LocalCluster.Layout.DEFAULT.withFirstPort(22_000));
+        TestStdio here = TestStdio.create(folder, Map.of("RAFTLOG_DATA", "c"), "");
+
+        assertThat(here.run("local", "destroy")).isEqualTo(2);
+        assertThat(here.said()).contains("add --yes");
+        assertThat(LocalCluster.open(folder.resolve("c"))).isPresent();
+
+        assertThat(here.run("local", "destroy", "--dry-run")).isZero();
+        assertThat(LocalCluster.open(folder.resolve("c"))).isPresent();
+
+        assertThat(here.run("local", "destroy", "--yes")).isZero();
+        assertThat(LocalCluster.open(folder.resolve("c"))).isEmpty();
+    }
+
+    @Test
+    void aBrokenNodeConfigurationIsRefusedByItsKey() {
+        assertThat(run.run("server", "start", "--set", "nodeid=1")).isEqualTo(1);
+
+        assertThat(run.said()).startsWith("RL-4002 ").contains("nodeid").contains("node.id");
+    }
+
+    @Test
+    void aReaderThatIsGoneEndsTheCommandQuietly() {
+        assertThat(Main.run(run.writingTo("Broken pipe"), "config", "list")).isZero();
+        assertThat(Main.run(run.writingTo("Broken pipe"), "completion", "bash")).isZero();
+        assertThat(Main.run(run.writingTo("Broken pipe"), "--help")).isZero();
+
+        assertThat(run.said()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"config list", "config list -o json", "completion bash", "explain RL-1004", "--help"})
+    void aResultThatCannotBeWrittenIsAFailureThatSaysWhy(String command) {
+        assertThat(Main.run(run.writingTo("No space left on device"), command.split(" ")))
+                .isEqualTo(1);
+
+        assertThat(run.said())
+                .contains("cannot write standard output: No space left on device")
+                .hasLineCount(1);
+    }
+
+    @Test
+    void aLocalClusterThatCannotBeKeptThereSaysWhereElse(@TempDir Path folder) throws IOException {
+        Path file = Files.createFile(folder.resolve("file"));
+
+        assertThat(run.run("local", "start", "--data", file.resolve("x").toString()))
+                .isEqualTo(1);
+
+        assertThat(run.said())
+                .startsWith("raftlog: cannot read " + file.resolve("x"))
+                .contains("--data DIR")
+                .doesNotContain("unexpected");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"produce", "e2e"})
+    void aHistogramThatCannotBeWrittenIsRefusedBeforeAnythingIsMeasured(String measurement) {
+        assertThat(run.run("bench", measurement, "--hgrm", "/nodir/f", "-b", "127.0.0.1:1"))
+                .isEqualTo(2);
+
+        assertThat(run.said()).contains("cannot write /nodir/f").doesNotContain("unexpected");
+    }
+
+    @Test
+    void aFileToProduceThatThereIsNotIsNotFound() {
+        assertThat(run.run("produce", "orders", "--input", "nofile", "-b", "127.0.0.1:1"))
+                .isEqualTo(3);
+
+        assertThat(run.said())
+                .startsWith("RL-5007 there is no file ")
+                .contains("nofile")
+                .doesNotContain("unexpected");
+    }
+
+    @Test
+    void theCompletionScriptKnowsTheCommands() {
+        assertThat(run.run("completion", "bash")).isZero();
+
+        assertThat(run.printed()).contains("local").contains("describe").contains("--key-field");
+    }
+}

@@ -1,0 +1,203 @@
+package io.raftlog.tools.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
+import io.raftlog.client.Consumer;
+import io.raftlog.client.Producer;
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.Serdes;
+import io.raftlog.client.admin.NewTopic;
+import io.raftlog.common.DaemonThreads;
+import io.raftlog.tier.Slow;
+import io.raftlog.tools.cluster.LocalCluster;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.http.HttpClient;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three nodes under load, watched over HTTP and by a real Prometheus. The third one takes no records: it lacks space. */
+@Slow("starts three nodes, and waits until Prometheus has seen them change")
+class MonitoringTest {
+    private static final int FIRST_PORT = 22_081;
+    private static final Duration DEADLINE = Duration.ofSeconds(60);
+    private static final String CODE = "RL-4010";
+
+    private static final Set<String> METRICS = Set.of(
+            "node_ready",
+            "build_info",
+            "node_notices",
+            "nodes",
+            "metadata_leader",
+            "partitions_without_leader",
+            "partitions_replica_missing",
+            "replicas",
+            "replicas_quarantined",
+            "leader_changes_total",
+            "peer_silence_seconds",
+            "produce_bytes_total",
+            "produce_records_total",
+            "fetch_bytes_total",
+            "produce_seconds_bucket",
+            "fsync_seconds_bucket",
+            "requests_total",
+            "in_flight_bytes",
+            "disk_free_bytes",
+            "disk_free_min_bytes",
+            "topic_size_bytes",
+            "group_lag_records",
+            "group_lag_seconds",
+            "group_rebalances_total");
+
+    @TempDir
+    private static Path folder;
+
+    private static final HttpClient HTTP = HttpClient.newHttpClient();
+    private static LocalCluster cluster;
+    private static RaftlogClient client;
+    private static volatile boolean ending;
+    private static Thread load;
+
+    @BeforeAll
+    static void start() {
+        cluster = LocalCluster.create(folder.resolve("cluster"), LocalCluster.Layout.DEFAULT.withFirstPort(FIRST_PORT));
+        cluster.configure(3, Map.of("disk.free.min.bytes", Long.toString(1L << 40)));
+        cluster.start();
+        client = RaftlogClient.connect(cluster.bootstrapServers());
+        client.admin().createTopic(NewTopic.of("orders").withPartitions(6)).join();
+        load = DaemonThreads.start("load", MonitoringTest::writeAndRead);
+    }
+
+    @AfterAll
+    static void destroy() throws InterruptedException {
+        ending = true;
+        if (load != null) {
+            load.join(DEADLINE.toMillis());
+        }
+        client.close();
+        cluster.destroy();
+    }
+
+    private static void writeAndRead() {
+        try (Producer<String, String> producer =
+                        client.producer(Serdes.string(), Serdes.string()).build();
+                Consumer<String, String> consumer = client.consumer(Serdes.string(), Serdes.string())
+                        .group("ledger")
+                        .topics("orders")
+                        .build()) {
+            for (int i = 0; !ending; i++) {
+                producer.send("orders", "key " + i, "value").join();
+                consumer.poll(Duration.ofMillis(20));
+            }
+        }
+    }
+
+    @Test
+    void theNodesTellEveryMetricAndNoneForEachPartition() {
+        await().atMost(DEADLINE).untilAsserted(() -> {
+            String all = cluster.nodes().stream()
+                    .map(node -> get(node, "/metrics").body())
+                    .collect(Collectors.joining());
+            Set<String> told = Pattern.compile("(?m)^raftlog_(\\w+)\\{")
+                    .matcher(all)
+                    .results()
+                    .map(match -> match.group(1))
+                    .collect(Collectors.toCollection(TreeSet::new));
+            assertThat(told).containsAll(METRICS);
+            assertThat(all).doesNotContain("partition=");
+        });
+    }
+
+    @Test
+    void theHealthOfTheClusterIsWhatTheCommandPrints() {
+        await().atMost(DEADLINE).untilAsserted(() -> {
+            TestStdio run = TestStdio.create(folder, Map.of(), "");
+            int exit = run.run("cluster", "health", "-o", "json", "-b", cluster.bootstrapServers());
+            HttpResponse<String> answer = get(cluster.node(1), "/health/cluster");
+
+            assertThat(exit).isEqualTo(5);
+            assertThat(answer.statusCode()).isEqualTo(503);
+            assertThat(answer.body()).isEqualTo(run.printed()).contains("the disk of");
+        });
+    }
+
+    @Test
+    void aNodeThatServesIsReadyAlsoIfTheClusterIsNotWell() {
+        assertThat(get(cluster.node(3), "/health/live").statusCode()).isEqualTo(200);
+        assertThat(get(cluster.node(3), "/health/ready").statusCode()).isEqualTo(200);
+    }
+
+    @Test
+    void prometheusFindsSomethingForEachGraphAndEachAlert() throws Exception {
+        try (Prometheus prometheus = Prometheus.scraping(folder.resolve("prometheus"), targets(), alerts())) {
+            for (JsonNode panel :
+                    new ObjectMapper().readTree(generated("dashboard")).get("panels")) {
+                String expression = panel.at("/targets/0/expr")
+                        .asText()
+                        .replace("$cluster", cluster.clusterId())
+                        .replace("$__rate_interval", "10s");
+                prometheus.awaitNumber(expression);
+            }
+            for (JsonNode rule :
+                    new ObjectMapper(new YAMLFactory()).readTree(alerts()).at("/groups/0/rules")) {
+                // A condition that does not hold has no answer. With "bool" it is 0, if there is something to compare.
+                prometheus.awaitNumber(rule.get("expr").asText().replaceAll(" (==|<|>) ", " $1 bool "));
+            }
+            prometheus.awaitNumber(
+                    "ALERTS{alertname=\"RaftlogNodeNeedsAttention\", node=\"3\", code=\"" + CODE + "\"}");
+        }
+    }
+
+    @Test
+    void anAlertFiresWhenItShould() throws IOException {
+        String cases = "raftlog-alerts-test.yml";
+        Path promtool = Prometheus.programs().resolve("promtool");
+        Files.writeString(folder.resolve("rules.yml"), alerts());
+        try (InputStream resource = MonitoringTest.class.getResourceAsStream(cases)) {
+            Files.write(folder.resolve(cases), resource.readAllBytes());
+        }
+
+        assertThat(Prometheus.run(
+                        promtool.toString(),
+                        "test",
+                        "rules",
+                        folder.resolve(cases).toString()))
+                .contains("SUCCESS");
+    }
+
+    private static List<String> targets() {
+        return cluster.nodes().stream()
+                .map(node -> node.httpAddress().orElseThrow().toString())
+                .toList();
+    }
+
+    private static String alerts() {
+        return generated("alerts");
+    }
+
+    private static String generated(String what) {
+        TestStdio run = TestStdio.create();
+        assertThat(run.run("generate", what)).isZero();
+        return run.printed();
+    }
+
+    private static HttpResponse<String> get(LocalCluster.NodeReport node, String path) {
+        return Prometheus.get(HTTP, "http://" + node.httpAddress().orElseThrow() + path);
+    }
+}

@@ -1,0 +1,386 @@
+package io.raftlog.tools.cluster;
+
+import io.raftlog.broker.halt.HaltNote;
+import io.raftlog.client.ClientConfig;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.protocol.ErrorCode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * A cluster of node processes on this machine, on the loopback interface unless a node is given another place. It is
+ * identified by its directory, for this and other processes: the nodes continue to run when the process that started
+ * them ends.
+ *
+ * <p>Ports are chosen once and stored. Processes are stored with their start time, so that no other process is ever
+ * signalled. Thread-safe; changes exclude each other, also between processes.
+ */
+public final class LocalCluster implements AutoCloseable {
+    public static final String HOST = "127.0.0.1";
+
+    /** How long a change in progress may take to fail after its nodes were killed. */
+    private static final Duration OTHERS_WITHIN = Duration.ofSeconds(10);
+
+    private static final long LOOK_AGAIN_MS = 20;
+
+    /**
+     * The properties of a new cluster.
+     *
+     * @param firstPort where the search for free ports begins
+     * @param config configuration keys of all nodes
+     * @param places by node number, for nodes that do not run on the loopback interface
+     */
+    public record Layout(int nodes, int firstPort, Map<String, String> config, Map<Integer, NodePlace> places) {
+        public static final Layout DEFAULT = new Layout(3, 9401, Map.of(), Map.of());
+
+        public Layout {
+            if (nodes < 1 || nodes > ClusterPlan.MOST_NODES) {
+                throw new IllegalArgumentException(
+                        nodes + " nodes: a local cluster has 1 to " + ClusterPlan.MOST_NODES);
+            }
+            config = Map.copyOf(config);
+            places = Map.copyOf(places);
+        }
+
+        public Layout withNodes(int count) {
+            return new Layout(count, firstPort, config, places);
+        }
+
+        public Layout withFirstPort(int port) {
+            return new Layout(nodes, port, config, places);
+        }
+
+        public Layout withConfig(Map<String, String> keys) {
+            return new Layout(nodes, firstPort, keys, places);
+        }
+
+        public Layout withPlaces(Map<Integer, NodePlace> others) {
+            return new Layout(nodes, firstPort, config, others);
+        }
+    }
+
+    /** The state of a node's process. */
+    public enum NodeState {
+        RUNNING,
+        PAUSED,
+        STOPPED
+    }
+
+    /**
+     * The current state of a node.
+     *
+     * @param pid empty if it does not run
+     * @param raftAddress the address for the other nodes
+     * @param httpAddress for health checks and metrics; empty if it has none
+     * @param data the directory with everything that it stores
+     * @param halted why the node stopped itself, if it did
+     */
+    public record NodeReport(
+            int id,
+            NodeState state,
+            Optional<Long> pid,
+            NodeAddress address,
+            NodeAddress raftAddress,
+            Optional<NodeAddress> httpAddress,
+            Path data,
+            Path logFile,
+            Optional<HaltNote> halted) {}
+
+    /** A node that has just become ready, and the time since its start. */
+    public record NodeReady(int id, long pid, NodeAddress address, Duration after, boolean leadsMetadata) {}
+
+    /** How a node was stopped. */
+    public enum NodeEnd {
+        STOPPED,
+        /** It did not stop in time and got SIGKILL. */
+        KILLED,
+        NOT_RUNNING
+    }
+
+    private final ClusterDirectory directory;
+    private final NodeProcesses processes;
+    private volatile boolean ended;
+
+    private LocalCluster(ClusterDirectory directory) {
+        this.directory = directory;
+        this.processes = new NodeProcesses(directory);
+    }
+
+    /**
+     * Creates the files of a new cluster without starting it. Throws if the directory contains a cluster, or other
+     * files.
+     */
+    public static LocalCluster create(Path root, Layout layout) {
+        ClusterDirectory directory = new ClusterDirectory(root);
+        directory.make();
+        try (ClusterDirectory.Lock lock = directory.lock()) {
+            List<Path> foreign = directory.foreignEntries();
+            if (!foreign.isEmpty()) {
+                throw new LocalClusterException(
+                        ErrorCode.WRONG_DATA_DIRECTORY,
+                        directory.root() + " is not empty: " + foreign.get(0).getFileName() + " is in it",
+                        "use an empty or new directory: --data DIR");
+            }
+            directory.write(ClusterPlan.of(layout));
+        }
+        return new LocalCluster(directory);
+    }
+
+    /** The cluster in this directory; empty if there is none. */
+    public static Optional<LocalCluster> open(Path root) {
+        ClusterDirectory directory = new ClusterDirectory(root);
+        return directory.read().map(state -> new LocalCluster(directory));
+    }
+
+    public Path root() {
+        return directory.root();
+    }
+
+    public String clusterId() {
+        return directory.state().clusterId();
+    }
+
+    /** The client addresses of all nodes, running or not, in the order of their numbers. */
+    public List<NodeAddress> addresses() {
+        return directory.state().nodes().stream()
+                .map(ClusterState.Member::address)
+                .toList();
+    }
+
+    /** The addresses in the format that clients take. */
+    public String bootstrapServers() {
+        return addresses().stream().map(NodeAddress::toString).collect(Collectors.joining(","));
+    }
+
+    /** Where Kafka's clients reach the nodes, as they take it; empty if the cluster does not serve them. */
+    public String kafkaServers() {
+        return directory.state().nodes().stream()
+                .flatMap(node -> node.kafkaAddress().stream())
+                .map(NodeAddress::toString)
+                .collect(Collectors.joining(","));
+    }
+
+    /** How a client reaches it, and no other cluster that has taken the port of a node meanwhile. */
+    public ClientConfig clientConfig() {
+        return ClientConfig.of(addresses()).withClusterId(clusterId());
+    }
+
+    public List<NodeReport> nodes() {
+        return directory.state().nodes().stream().map(processes::report).toList();
+    }
+
+    /** The library that the node's process preloads at its next start, if it exists. */
+    public NodePreload preloadOf(int id) {
+        return new NodePreload(directory.node(id));
+    }
+
+    public NodeReport node(int id) {
+        return processes.report(directory.member(id));
+    }
+
+    /** Whether any node runs. */
+    public boolean isRunning() {
+        return nodes().stream().anyMatch(node -> node.state() != NodeState.STOPPED);
+    }
+
+    /** Adds configuration keys for all nodes; they take effect at a node's next start. */
+    public void configure(Map<String, String> keys) {
+        try (ClusterDirectory.Lock lock = change()) {
+            directory.write(directory.state().withConfig(keys));
+        }
+    }
+
+    /** Sets the configuration keys of one node, replacing earlier ones; they take effect at its next start. */
+    public void configure(int id, Map<String, String> keys) {
+        try (ClusterDirectory.Lock lock = change()) {
+            directory.write(directory.state().with(directory.member(id).withConfig(keys)));
+        }
+    }
+
+    /**
+     * Chooses the version of raftlog that a node runs from its next start on.
+     *
+     * @param distribution an unpacked distribution; empty for the version that runs this code
+     */
+    public void run(int id, Optional<Path> distribution) {
+        try (ClusterDirectory.Lock lock = change()) {
+            distribution.ifPresent(NodeClassPath::of);
+            directory.write(directory
+                    .state()
+                    .with(directory
+                            .member(id)
+                            .withProgram(distribution.map(
+                                    path -> path.toAbsolutePath().toString()))));
+        }
+    }
+
+    /** Whether a node runs the version that runs this code. */
+    public boolean runsThisVersion(int id) {
+        return directory.member(id).program().isEmpty();
+    }
+
+    /** Chooses other ports, from this one on, if no node runs and another process has taken one of the ports. */
+    public void leaveTakenPorts(int firstPort) {
+        try (ClusterDirectory.Lock lock = change()) {
+            if (!isRunning()
+                    && !NodeProcesses.takenPorts(directory.state().nodes()).isEmpty()) {
+                directory.write(ClusterPlan.moved(directory.state(), firstPort));
+            }
+        }
+    }
+
+    /**
+     * Starts every node that does not run, and waits until all are ready. If one does not become ready, those started
+     * here are stopped again, and the exception names the node and the reason, with the end of its log.
+     *
+     * @param progress called for each node that becomes ready
+     */
+    public void start(Duration timeout, Consumer<NodeReady> progress) {
+        try (ClusterDirectory.Lock lock = change()) {
+            List<Integer> stopped = directory.state().nodes().stream()
+                    .filter(node -> processes.report(node).state() == NodeState.STOPPED)
+                    .map(ClusterState.Member::id)
+                    .toList();
+            processes.start(stopped, timeout, progress, this::requireNotEnded);
+        }
+    }
+
+    /** Like {@link #start(Duration, Consumer)}, with a timeout of one minute and no progress. */
+    public void start() {
+        start(Duration.ofMinutes(1), ready -> {});
+    }
+
+    /** Starts one node and waits until it is ready. Throws if it runs already. */
+    public void startNode(int id, Duration timeout, Consumer<NodeReady> progress) {
+        try (ClusterDirectory.Lock lock = change()) {
+            requireState(id, NodeState.STOPPED, "runs already");
+            processes.start(List.of(id), timeout, progress, this::requireNotEnded);
+        }
+    }
+
+    /** Adds a node to the cluster, starts it and waits until it is ready. Returns its number. */
+    public int add(Duration timeout, Consumer<NodeReady> progress) {
+        try (ClusterDirectory.Lock lock = change()) {
+            ClusterState.Member joining = ClusterPlan.oneMore(directory.state());
+            directory.write(directory.state().with(joining));
+            processes.start(List.of(joining.id()), timeout, progress, this::requireNotEnded);
+            return joining.id();
+        }
+    }
+
+    /** Stops one node gracefully if it runs, then starts it and waits until it is ready. */
+    public void restart(int id, Duration timeout, Consumer<NodeReady> progress) {
+        try (ClusterDirectory.Lock lock = change()) {
+            processes.stop(List.of(directory.member(id)));
+            processes.start(List.of(id), timeout, progress, this::requireNotEnded);
+        }
+    }
+
+    /** {@code kill -9}: the process has ended when this returns. Throws if it does not run. */
+    public void kill(int id) {
+        processes.kill(id);
+    }
+
+    /** {@code kill -STOP}: the process keeps its connections and answers nothing, once this returns. */
+    public void pause(int id) {
+        processes.pause(id);
+    }
+
+    /** Ends {@link #pause}. */
+    public void resume(int id) {
+        processes.resume(id);
+    }
+
+    /** {@link #resume} for every running node; no effect on those that were not paused. */
+    public void resumeAll() {
+        for (NodeReport node : nodes()) {
+            if (node.state() != NodeState.STOPPED) {
+                resume(node.id());
+            }
+        }
+    }
+
+    /** Stops all nodes gracefully, at the same time. Kills those that do not stop in time. */
+    public List<NodeEnd> stop() {
+        try (ClusterDirectory.Lock lock = change()) {
+            return processes.stop(directory.state().nodes());
+        }
+    }
+
+    /**
+     * Kills all nodes and makes all further changes through this object fail. A start in progress, here or in another
+     * process, fails, too, and is waited for. The data remains.
+     */
+    public void end() {
+        try (ClusterDirectory.Lock lock = lastChange()) {
+            processes.killAll();
+        }
+    }
+
+    /** Like {@link #end}; then deletes the cluster's files, and nothing else. */
+    public void destroy() {
+        try (ClusterDirectory.Lock lock = lastChange()) {
+            processes.killAll();
+            directory.delete(directory.state());
+        }
+    }
+
+    /** Stops the nodes; the data remains. */
+    @Override
+    public void close() {
+        if (directory.read().isPresent()) {
+            stop();
+        }
+    }
+
+    /** The last lines of a node's log. */
+    public List<String> logTail(int id, int lines) {
+        return LogTail.of(processes.report(directory.member(id)).logFile(), lines);
+    }
+
+    private ClusterDirectory.Lock change() {
+        ClusterDirectory.Lock lock = directory.lock();
+        if (ended) {
+            lock.close();
+        }
+        requireNotEnded();
+        return lock;
+    }
+
+    /**
+     * Gets the lock. Another process that holds it may be waiting for nodes, so these are killed meanwhile, including
+     * any that it starts.
+     */
+    private ClusterDirectory.Lock lastChange() {
+        ended = true;
+        long until = System.nanoTime() + OTHERS_WITHIN.toNanos();
+        while (true) {
+            processes.killAll();
+            Optional<ClusterDirectory.Lock> lock = directory.tryLock();
+            if (lock.isPresent()) {
+                return lock.get();
+            }
+            if (System.nanoTime() - until > 0) {
+                return directory.lock();
+            }
+            PollInterval.millis(LOOK_AGAIN_MS);
+        }
+    }
+
+    private void requireNotEnded() {
+        if (ended) {
+            throw new LocalClusterException(ErrorCode.CLOSED, "the local cluster in " + directory.root() + " is ended");
+        }
+    }
+
+    private void requireState(int id, NodeState wanted, String otherwise) {
+        if (processes.report(directory.member(id)).state() != wanted) {
+            throw new LocalClusterException(ErrorCode.INVALID_REQUEST, "node " + id + " " + otherwise);
+        }
+    }
+}

@@ -1,0 +1,67 @@
+package io.raftlog.tools.cluster;
+
+import io.raftlog.protocol.ErrorCode;
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * The class path of a node process. In a distribution it is {@code lib/raftlog-cli-*.jar}, whose manifest names the
+ * other jars in {@code lib}, and none of those in {@code lib/verify}.
+ */
+public final class NodeClassPath {
+    /** The entry point of the {@code raftlog} command. Named as text, because its module depends on this one. */
+    public static final String MAIN_CLASS = "io.raftlog.tools.cli.Main";
+
+    private static final String MAIN_JAR = "raftlog-cli-*.jar";
+
+    private NodeClassPath() {}
+
+    /** For the build that runs this code. Outside a distribution, as in an IDE, it is the class path of this JVM. */
+    public static String ofThisBuild() {
+        Path location = codeLocation();
+        if (!Files.isRegularFile(location)) {
+            return System.getProperty("java.class.path");
+        }
+        // Tests that Maven runs after packaging use the distribution, for its class archive.
+        String packaged = System.getProperty("raftlog.test.distribution", "");
+        Path lib = packaged.isEmpty() ? location.resolveSibling("") : Path.of(packaged, "lib");
+        return mainJar(lib).orElseGet(() -> System.getProperty("java.class.path"));
+    }
+
+    /** For an unpacked distribution. Throws {@link LocalClusterException} if the directory is none. */
+    static String of(Path distribution) {
+        return mainJar(distribution.resolve("lib"))
+                .orElseThrow(() -> new LocalClusterException(
+                        ErrorCode.NOT_FOUND,
+                        distribution + " is no distribution of raftlog: it has no lib/" + MAIN_JAR,
+                        "name the directory that has bin, conf and lib"));
+    }
+
+    private static Optional<String> mainJar(Path lib) {
+        try (DirectoryStream<Path> jars = Files.newDirectoryStream(lib, MAIN_JAR)) {
+            for (Path jar : jars) {
+                // A class archive is valid only for the path that it was dumped with, which is the real one.
+                return Optional.of(jar.toRealPath().toString());
+            }
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static Path codeLocation() {
+        try {
+            return Path.of(NodeClassPath.class
+                    .getProtectionDomain()
+                    .getCodeSource()
+                    .getLocation()
+                    .toURI());
+        } catch (URISyntaxException e) {
+            throw new IllegalStateException("cannot locate the classes of a node", e);
+        }
+    }
+}

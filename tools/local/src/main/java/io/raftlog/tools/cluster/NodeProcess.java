@@ -1,0 +1,166 @@
+package io.raftlog.tools.cluster;
+
+import io.raftlog.protocol.ErrorCode;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Starts node processes that continue to run when this process ends. */
+final class NodeProcess {
+    private static final String JVM_OPTIONS = "local-jvm.options";
+
+    /** In a distribution; the launcher makes it. */
+    private static final String CLASS_ARCHIVE = "server.jsa";
+
+    /** From this version on, Java warns of native libraries that are not allowed on the command line. */
+    private static final int NATIVE_ACCESS_ASKED_SINCE = 24;
+
+    private NodeProcess() {}
+
+    /** Rewrites all files in the node's directory except its data. */
+    static void configure(ClusterDirectory directory, ClusterState cluster, ClusterState.Member node) {
+        Properties config = new Properties();
+        config.setProperty("default.replication.factor", Integer.toString(replicationFactor(cluster)));
+        String routes = routes(cluster);
+        if (!routes.isEmpty()) {
+            config.setProperty("peer.routes", routes);
+            config.setProperty("raft.advertised", node.knownRaftAddress().toString());
+        }
+        // Another version may not know these keys, nor http.listen below.
+        node.kafkaAddress().filter(address -> node.program().isEmpty()).ifPresent(address -> {
+            config.setProperty("kafka.listen", address.toString());
+            // As quick starts of Kafka's clients expect it on a laptop.
+            config.setProperty("auto.create.topics.enable", "true");
+        });
+        node.httpAddress()
+                .filter(address -> node.program().isEmpty())
+                .ifPresent(address -> config.setProperty("http.listen", address.toString()));
+        cluster.config().forEach(config::setProperty);
+        node.config().forEach(config::setProperty);
+        config.setProperty("cluster.id", cluster.clusterId());
+        config.setProperty("node.id", Integer.toString(node.id()));
+        config.setProperty("data.dir", directory.data(node.id()).toString());
+        config.setProperty("listen", node.address().toString());
+        config.setProperty("raft.listen", node.raftAddress().toString());
+        config.setProperty("cluster.nodes", foundingNodes(cluster));
+        try (InputStream options = NodeProcess.class.getResourceAsStream(JVM_OPTIONS)) {
+            Files.createDirectories(directory.logs(node.id()));
+            Path file = directory.node(node.id()).resolve("jvm.options");
+            Files.write(file, Objects.requireNonNull(options, JVM_OPTIONS).readAllBytes());
+            Optional<Path> more = node.program()
+                    .map(program -> Path.of(program, "conf", JVM_OPTIONS))
+                    .filter(Files::exists);
+            if (more.isPresent()) {
+                Files.write(file, Files.readAllBytes(more.get()), StandardOpenOption.APPEND);
+            }
+            writeProperties(directory.node(node.id()).resolve("node.properties"), config);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot write " + directory.node(node.id()), e);
+        }
+    }
+
+    /**
+     * Starts the process. It continues to run when this process ends, and a Ctrl-C in this terminal does not reach it.
+     */
+    static ProcessIdentity start(ClusterDirectory directory, ClusterState.Member node) {
+        Path folder = directory.node(node.id());
+        List<String> command = new ArrayList<>();
+        command.add(onPath("setsid") ? "setsid" : "nohup");
+        command.addAll(node.place().launcher());
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.add("@" + folder.resolve("jvm.options"));
+        if (Runtime.version().feature() >= NATIVE_ACCESS_ASKED_SINCE) {
+            command.add("--enable-native-access=ALL-UNNAMED");
+        }
+        command.add("-Draftlog.log.dir=" + directory.logs(node.id()));
+        String classPath = node.program()
+                .map(program -> NodeClassPath.of(Path.of(program)))
+                .orElseGet(NodeClassPath::ofThisBuild);
+        classArchive(classPath).ifPresent(archive -> command.add("-XX:SharedArchiveFile=" + archive));
+        command.add("-cp");
+        command.add(classPath);
+        command.add(NodeClassPath.MAIN_CLASS);
+        command.addAll(List.of(
+                "server", "start", "--config", folder.resolve("node.properties").toString()));
+        File printed = directory.logs(node.id()).resolve("stdout.log").toFile();
+        ProcessBuilder builder = new ProcessBuilder(command)
+                .directory(folder.toFile())
+                .redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")))
+                .redirectOutput(printed)
+                .redirectErrorStream(true);
+        // The node is configured only by its file.
+        builder.environment().keySet().removeIf(name -> name.startsWith("RAFTLOG_"));
+        builder.environment().putAll(new NodePreload(folder).environment());
+        try {
+            Process process = builder.start();
+            return ProcessIdentity.of(process.pid())
+                    .orElseThrow(() -> new LocalClusterException(
+                            ErrorCode.INTERNAL,
+                            "node " + node.id() + " ended at once: "
+                                    + String.join(" ", LogTail.of(printed.toPath(), 3))));
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot start node " + node.id(), e);
+        }
+    }
+
+    static String foundingNodes(ClusterState cluster) {
+        return String.join(
+                ",",
+                cluster.nodes().stream()
+                        .filter(node -> !node.joined())
+                        .map(node -> node.id() + "@" + node.knownRaftAddress())
+                        .toList());
+    }
+
+    /** Routes to nodes that have moved to other ports since the other nodes first saw them. */
+    private static String routes(ClusterState cluster) {
+        return cluster.nodes().stream()
+                .filter(node -> node.raftPort() != node.knownRaftPort())
+                .map(node -> node.knownRaftAddress() + "=" + node.raftAddress())
+                .collect(Collectors.joining(","));
+    }
+
+    /** Three replicas if there are enough nodes. */
+    private static int replicationFactor(ClusterState cluster) {
+        return cluster.nodes().size() >= 3 ? 3 : 1;
+    }
+
+    private static void writeProperties(Path file, Properties properties) throws IOException {
+        StringBuilder text = new StringBuilder(
+                "# Written by raftlog local at every start; raftlog local start --set KEY=VALUE adds to it.\n");
+        properties.stringPropertyNames().stream()
+                .sorted()
+                .forEach(key -> text.append(key)
+                        .append('=')
+                        .append(properties.getProperty(key).replace("\\", "\\\\"))
+                        .append('\n'));
+        Files.writeString(file, text.toString());
+    }
+
+    /** The class archive that the launcher creates beside the built jars; it halves the CPU time of a start. */
+    private static Optional<Path> classArchive(String classPath) {
+        if (classPath.contains(File.pathSeparator)) {
+            return Optional.empty();
+        }
+        return Optional.ofNullable(Path.of(classPath).toAbsolutePath().getParent())
+                .map(lib -> lib.resolveSibling(CLASS_ARCHIVE))
+                .filter(Files::isReadable);
+    }
+
+    private static boolean onPath(String program) {
+        String path = System.getenv().getOrDefault("PATH", "");
+        return Stream.of(path.split(File.pathSeparator))
+                .anyMatch(folder -> Files.isExecutable(Path.of(folder, program)));
+    }
+}

@@ -1,0 +1,47 @@
+package io.raftlog.tools.proxy;
+
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The current condition of one direction, for all connections between the two nodes.
+ *
+ * <p>Confined to the loop, except for the count.
+ */
+final class Lane {
+    private final Random chance;
+    private final AtomicLong harmed = new AtomicLong();
+    private LinkCondition condition = LinkCondition.NORMAL;
+
+    Lane(long seed) {
+        chance = new Random(seed);
+    }
+
+    LinkCondition condition() {
+        return condition;
+    }
+
+    void set(LinkCondition next) {
+        condition = next;
+    }
+
+    boolean isOpen() {
+        return condition.passage() == Passage.OPEN;
+    }
+
+    /** When bytes that arrive now are due. */
+    long dueNanos(long nowNanos) {
+        long jitter = condition.jitter().toNanos();
+        return nowNanos + condition.delay().toNanos() + (jitter == 0 ? 0 : (long) (chance.nextDouble() * jitter));
+    }
+
+    /** Counts bytes that were held, delayed or lost. */
+    void noteHarm(long bytes) {
+        harmed.addAndGet(bytes);
+    }
+
+    /** The number of bytes that were held, delayed or lost so far. Thread-safe. */
+    long harmed() {
+        return harmed.get();
+    }
+}

@@ -1,0 +1,27 @@
+package io.raftlog.tools.proxy;
+
+import java.time.Duration;
+
+/**
+ * What happens to bytes in one direction.
+ *
+ * <p>Immutable.
+ *
+ * @param delay of every byte
+ * @param jitter a random additional delay, up to this; the order of bytes does not change
+ */
+public record LinkCondition(Passage passage, Duration delay, Duration jitter) {
+    public static final LinkCondition NORMAL = new LinkCondition(Passage.OPEN, Duration.ZERO, Duration.ZERO);
+    public static final LinkCondition HELD = new LinkCondition(Passage.HELD, Duration.ZERO, Duration.ZERO);
+    public static final LinkCondition SWALLOWED = new LinkCondition(Passage.SWALLOWED, Duration.ZERO, Duration.ZERO);
+
+    public LinkCondition {
+        if (delay.isNegative() || jitter.isNegative()) {
+            throw new IllegalArgumentException("a delay is not negative");
+        }
+    }
+
+    public static LinkCondition slow(Duration delay, Duration jitter) {
+        return new LinkCondition(Passage.OPEN, delay, jitter);
+    }
+}

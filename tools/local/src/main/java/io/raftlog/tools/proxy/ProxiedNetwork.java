@@ -1,0 +1,242 @@
+package io.raftlog.tools.proxy;
+
+import io.raftlog.model.NodeAddress;
+import io.raftlog.model.PeerRoutes;
+import io.raftlog.tools.cluster.LocalCluster;
+import io.raftlog.tools.cluster.LocalCluster.NodeReport;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * The links between the nodes of a cluster, with a condition for each direction. Clients do not use it: they reach
+ * every node, which tests a leader that does not know that it is cut off.
+ *
+ * <p>A relay accepts connections even while a lane is cut, but passes nothing on. With a real cut the connection would
+ * not be established, and the caller would wait as long. Thread-safe.
+ */
+public final class ProxiedNetwork implements AutoCloseable {
+    private record Link(Direction direction, NodeAddress known, Relay relay) {}
+
+    private final ProxyLoop loop = new ProxyLoop("fault-proxies");
+    private final Set<Integer> nodes;
+    private final Map<Direction, Lane> lanes = new LinkedHashMap<>();
+    private final List<Link> links = new ArrayList<>();
+    private final List<Flapping> flapping = new ArrayList<>();
+
+    private ProxiedNetwork(Set<Integer> nodes) {
+        this.nodes = new TreeSet<>(nodes);
+    }
+
+    /**
+     * Opens the relays for a local cluster, and configures its nodes to use them from their next start on.
+     *
+     * @param host this machine's address as the nodes see it
+     * @param seed the seed for jitter
+     */
+    public static ProxiedNetwork of(LocalCluster cluster, String host, long seed) {
+        Map<Integer, List<NodeAddress>> addresses = cluster.nodes().stream()
+                .collect(Collectors.toMap(NodeReport::id, node -> List.of(node.address(), node.raftAddress())));
+        ProxiedNetwork network = between(addresses, host, seed);
+        try {
+            network.nodes.forEach(
+                    node -> cluster.configure(node, Map.of("peer.routes", format(network.routesOf(node)))));
+            return network;
+        } catch (RuntimeException e) {
+            network.close();
+            throw e;
+        }
+    }
+
+    private static String format(PeerRoutes routes) {
+        return routes.detours().entrySet().stream()
+                .map(detour -> detour.getKey() + "=" + detour.getValue())
+                .sorted()
+                .collect(Collectors.joining(","));
+    }
+
+    /**
+     * Opens a relay for each node, each other node, and each address of that other node.
+     *
+     * @param addresses all addresses of each node that others may dial
+     * @param host this machine's address for the nodes
+     * @param seed of jitter
+     */
+    public static ProxiedNetwork between(Map<Integer, List<NodeAddress>> addresses, String host, long seed) {
+        var network = new ProxiedNetwork(addresses.keySet());
+        try {
+            network.loop.call(() -> network.open(addresses, host, seed));
+            return network;
+        } catch (RuntimeException e) {
+            network.close();
+            throw e;
+        }
+    }
+
+    private void open(Map<Integer, List<NodeAddress>> addresses, String host, long seed) {
+        for (int from : nodes) {
+            for (int to : nodes) {
+                if (from != to) {
+                    lanes.put(new Direction(from, to), new Lane(seed + 1_000L * from + to));
+                }
+            }
+        }
+        try {
+            for (Direction direction : lanes.keySet()) {
+                for (NodeAddress known : addresses.getOrDefault(direction.to(), List.of())) {
+                    links.add(new Link(
+                            direction,
+                            known,
+                            new Relay(loop, host, known, lane(direction), lane(direction.reversed()))));
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot open a relay", e);
+        }
+    }
+
+    public Set<Integer> nodes() {
+        return nodes;
+    }
+
+    /** The routes with which a node uses this network. */
+    public PeerRoutes routesOf(int node) {
+        Map<NodeAddress, NodeAddress> detours = new HashMap<>();
+        for (Link link : links) {
+            if (link.direction().from() == node) {
+                detours.put(link.known(), link.relay().address());
+            }
+        }
+        return new PeerRoutes(detours);
+    }
+
+    /** Sets the condition for existing and new connections, before this returns. */
+    public void set(Collection<Direction> directions, LinkCondition condition) {
+        loop.call(() -> {
+            stopFlapping(directions);
+            apply(directions, condition);
+        });
+    }
+
+    /** Resets the condition of these directions. */
+    public void heal(Collection<Direction> directions) {
+        set(directions, LinkCondition.NORMAL);
+    }
+
+    public void healAll() {
+        heal(lanes.keySet());
+    }
+
+    /** Alternates between two conditions, until {@link #set} or {@link #heal}. */
+    public void flap(Collection<Direction> directions, LinkCondition bad, Duration badFor, Duration goodFor) {
+        loop.call(() -> {
+            stopFlapping(directions);
+            var one = new Flapping(Set.copyOf(directions), bad, badFor.toNanos(), goodFor.toNanos());
+            flapping.add(one);
+            one.worse();
+        });
+    }
+
+    /** Breaks all connections along these directions. New ones are possible. */
+    public void breakConnections(Collection<Direction> directions) {
+        loop.call(() -> links.stream()
+                .filter(link -> directions.contains(link.direction())
+                        || directions.contains(link.direction().reversed()))
+                .forEach(link -> link.relay().breakConnections()));
+    }
+
+    /** Closes this direction of every connection between the two nodes. */
+    public void halfClose(Direction direction) {
+        loop.call(() -> links.stream()
+                .filter(link ->
+                        link.direction().equals(direction) || link.direction().equals(direction.reversed()))
+                .forEach(link -> link.relay().halfClose(lane(direction))));
+    }
+
+    /** The number of open connections that were dialed in this direction. */
+    public int connections(Direction dialed) {
+        var count = new int[1];
+        loop.call(() -> links.stream()
+                .filter(link -> link.direction().equals(dialed))
+                .forEach(link -> count[0] += link.relay().connections()));
+        return count[0];
+    }
+
+    /** The number of bytes that were held, delayed or lost so far, in all directions. */
+    public long harmedBytes() {
+        return lanes.values().stream().mapToLong(Lane::harmed).sum();
+    }
+
+    private void apply(Collection<Direction> directions, LinkCondition condition) {
+        directions.forEach(direction -> lane(direction).set(condition));
+        links.stream()
+                .filter(link -> directions.contains(link.direction())
+                        || directions.contains(link.direction().reversed()))
+                .forEach(link -> link.relay().obey());
+    }
+
+    private Lane lane(Direction direction) {
+        Lane lane = lanes.get(direction);
+        if (lane == null) {
+            throw new IllegalArgumentException("there is no link " + direction);
+        }
+        return lane;
+    }
+
+    private void stopFlapping(Collection<Direction> directions) {
+        flapping.removeIf(one -> {
+            boolean touched = one.directions.stream().anyMatch(directions::contains);
+            if (touched) {
+                one.stopped = true;
+                apply(one.directions, LinkCondition.NORMAL);
+            }
+            return touched;
+        });
+    }
+
+    /** Confined to the loop. */
+    private final class Flapping {
+        private final Set<Direction> directions;
+        private final LinkCondition bad;
+        private final long badNanos;
+        private final long goodNanos;
+        private boolean stopped;
+
+        Flapping(Set<Direction> directions, LinkCondition bad, long badNanos, long goodNanos) {
+            this.directions = directions;
+            this.bad = bad;
+            this.badNanos = badNanos;
+            this.goodNanos = goodNanos;
+        }
+
+        void worse() {
+            if (!stopped) {
+                apply(directions, bad);
+                loop.after(badNanos, this::better);
+            }
+        }
+
+        void better() {
+            if (!stopped) {
+                apply(directions, LinkCondition.NORMAL);
+                loop.after(goodNanos, this::worse);
+            }
+        }
+    }
+
+    /** Breaks every connection and stops the thread. */
+    @Override
+    public void close() {
+        loop.call(() -> links.forEach(link -> link.relay().close()));
+        loop.close();
+    }
+}

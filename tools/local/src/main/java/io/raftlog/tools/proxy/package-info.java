@@ -1,0 +1,17 @@
+/**
+ * A network between nodes that can be broken without root: every connection from one node to another passes a proxy in
+ * this process.
+ *
+ * <pre>
+ *  node 1 ──dials──► Relay 1→2 ══ Bridge ══► node 2        one relay for each caller, target and port of the target
+ *                                │  forth: Flow, obeys Lane 1→2
+ *                                │  back:  Flow, obeys Lane 2→1
+ * </pre>
+ *
+ * <p>A lane is a direction between two nodes, for connections dialed from either side: if 2→1 is cut, both calls and
+ * answers of node 2 are lost.
+ */
+@NullMarked
+package io.raftlog.tools.proxy;
+
+import org.jspecify.annotations.NullMarked;

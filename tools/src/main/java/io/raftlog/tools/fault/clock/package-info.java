@@ -1,5 +1,0 @@
-/** Clocks of nodes that can be set independently of the machine's. */
-@NullMarked
-package io.raftlog.tools.fault.clock;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Kafka's own Java client as a client library of {@code raftlog verify}. */
-@NullMarked
-package io.raftlog.tools.verify.kafka;
-
-import org.jspecify.annotations.NullMarked;
