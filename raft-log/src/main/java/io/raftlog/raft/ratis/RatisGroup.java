@@ -7,6 +7,7 @@ import io.raftlog.raft.transport.PeerTransport;
 import io.raftlog.raft.workaround.ApplySignal;
 import io.raftlog.raft.workaround.LogFileEnd;
 import io.raftlog.raft.workaround.LogWriterSignal;
+import io.raftlog.raft.workaround.ProposalPermits;
 import io.raftlog.raft.workaround.SharedThreads;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -75,6 +76,7 @@ public final class RatisGroup implements RaftGroupHandle {
      */
     public synchronized void replaceParts() throws IOException {
         ApplySignal.replaceIn(division());
+        ProposalPermits.replaceIn(division());
         SharedThreads.replaceIn(division(), transport().callThreads());
         logWriter = LogWriterSignal.replaceIn(division());
     }

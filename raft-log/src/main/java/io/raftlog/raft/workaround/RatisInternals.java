@@ -11,11 +11,19 @@ final class RatisInternals {
     private RatisInternals() {}
 
     static Object get(Object owner, String name) throws ReflectiveOperationException {
-        return field(owner.getClass(), name).get(owner);
+        return get(owner.getClass(), owner, name);
+    }
+
+    static Object get(Class<?> declaring, Object owner, String name) throws ReflectiveOperationException {
+        return field(declaring, name).get(owner);
     }
 
     static void set(Object owner, String name, Object value) throws ReflectiveOperationException {
-        field(owner.getClass(), name).set(owner, value);
+        set(owner.getClass(), owner, name, value);
+    }
+
+    static void set(Class<?> declaring, Object owner, String name, Object value) throws ReflectiveOperationException {
+        field(declaring, name).set(owner, value);
     }
 
     /** Calls the method with this name and number of parameters that the target's own class declares. */

@@ -1,0 +1,98 @@
+package io.raftlog.raft.workaround;
+
+import java.util.List;
+import java.util.Optional;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.ResourceSemaphore;
+
+/**
+ * A semaphore that limits a leader's pending proposals, and that may be released after it was closed.
+ *
+ * <p>Defect: a leader that steps down closes its semaphores, and then fails its pending proposals. If the apply thread
+ * takes a proposal in between, releasing its permit throws. Neither thread then completes that proposal.
+ * Ratis 3.3.0 · Upstream: none found · Test: {@code ProposalPermitsTest}
+ *
+ * <p>Thread-safe. The permits stay in Ratis' semaphore, so it can be wrapped while it is in use.
+ */
+public final class ProposalPermits extends ResourceSemaphore {
+    private static final long serialVersionUID = 1;
+    private static final String SEMAPHORES = "resources";
+
+    private final ResourceSemaphore permits;
+
+    private ProposalPermits(ResourceSemaphore permits) {
+        super(1);
+        this.permits = permits;
+    }
+
+    /** Wraps the semaphores of the current term. Does nothing if they are wrapped, or the replica is not the leader. */
+    public static void replaceIn(RaftServer.Division division) {
+        try {
+            Optional<Group> limits = limitsOf(division);
+            if (limits.isPresent()) {
+                List<ProposalPermits> wrapped = ((List<?>) RatisInternals.get(Group.class, limits.get(), SEMAPHORES))
+                        .stream()
+                                .map(each -> each instanceof ProposalPermits ours
+                                        ? ours
+                                        : new ProposalPermits((ResourceSemaphore) each))
+                                .toList();
+                RatisInternals.set(Group.class, limits.get(), SEMAPHORES, wrapped);
+            }
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(
+                    "this version of Ratis is not supported: its limits of pending requests have changed", e);
+        }
+    }
+
+    /** Empty if the replica is not the leader. */
+    static Optional<Group> limitsOf(RaftServer.Division division) throws ReflectiveOperationException {
+        if (!(RatisInternals.call(RatisInternals.get(division, "role"), "getLeaderState") instanceof Optional<?> leader)
+                || leader.isEmpty()) {
+            return Optional.empty();
+        }
+        Object requests = RatisInternals.get(RatisInternals.get(leader.get(), "pendingRequests"), "pendingRequests");
+        return Optional.of((Group) RatisInternals.get(requests, "resource"));
+    }
+
+    @Override
+    public void release(int count) {
+        try {
+            permits.release(count);
+        } catch (IllegalStateException e) {
+            // Only closing makes the count negative. It does so before isClosed() is true.
+            if (permits.availablePermits() >= 0) {
+                throw e;
+            }
+        }
+    }
+
+    @Override
+    public boolean tryAcquire(int count) {
+        return permits.tryAcquire(count);
+    }
+
+    @Override
+    public int availablePermits() {
+        return permits.availablePermits();
+    }
+
+    @Override
+    public int used() {
+        return permits.used();
+    }
+
+    @Override
+    public void close() {
+        permits.close();
+    }
+
+    @Override
+    public boolean isClosed() {
+        return permits.isClosed();
+    }
+
+    @Override
+    public String toString() {
+        return permits.toString();
+    }
+}
