@@ -31,6 +31,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <!-- The command's first build needs no tests, and half as long without them. -->
     <skip.test.compile>false</skip.test.compile>
+    <skipTests>false</skipTests>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <ratis.version>3.3.0</ratis.version>
@@ -570,11 +571,10 @@
       <properties>
         <excludedGroups>long</excludedGroups>
         <tries.percent>100</tries.percent>
-        <surefire.compiler/>
       </properties>
     </profile>
     <profile>
-      <!-- The tests that are @LongRunning, and no others. -->
+      <!-- The tests that are @LongRunning, and then all other properties. Seeds are random. -->
       <id>long</id>
       <properties>
         <groups>long</groups>
@@ -582,7 +582,30 @@
         <excludedGroups/>
         <tries.percent>100</tries.percent>
         <surefire.compiler/>
+        <skip.random.seeds>${skipTests}</skip.random.seeds>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>random-seeds</id>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <skipTests>${skip.random.seeds}</skipTests>
+                  <groups>!long</groups>
+                  <includes combine.self="override">
+                    <include>**/*Properties.java</include>
+                  </includes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- The tests that -Dtest names run with all tries, whatever their tier. -->
@@ -596,6 +619,7 @@
         <excludedGroups/>
         <tries.percent>100</tries.percent>
         <surefire.compiler/>
+        <skip.random.seeds>true</skip.random.seeds>
       </properties>
     </profile>
     <profile>
@@ -604,13 +628,6 @@
       <modules>
         <module>tools/release</module>
       </modules>
-    </profile>
-    <profile>
-      <!-- Bugs sown into the code, each to be noticed by a test; all other tests are left out. See docs/testing.md. -->
-      <id>mutants</id>
-      <properties>
-        <skipTests>true</skipTests>
-      </properties>
     </profile>
   </profiles>
 </project>

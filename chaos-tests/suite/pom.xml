@@ -47,7 +47,7 @@
 
   <profiles>
     <profile>
-      <id>full</id>
+      <id>long</id>
       <properties>
         <!-- These tests relay the traffic between their nodes, and the second compiler would take the time for that. -->
         <surefire.compiler>-XX:TieredStopAtLevel=1</surefire.compiler>

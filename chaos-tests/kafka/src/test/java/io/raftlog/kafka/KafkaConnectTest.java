@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka Connect with one worker, which keeps all that it knows in topics, and writes each record of a source once. */
-@Slow("a Connect worker that is killed and starts again")
+@LongRunning("a Connect worker that is killed and restarted")
 @RaftlogCluster(nodes = 4)
 class KafkaConnectTest {
     private static final String SINK = """

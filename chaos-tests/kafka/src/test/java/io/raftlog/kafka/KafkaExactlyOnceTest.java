@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -25,7 +25,7 @@ import org.apache.kafka.common.KafkaException;
 import org.junit.jupiter.api.Test;
 
 /** Transactions of Kafka's Java client while nodes and clients are killed. */
-@Slow("a minute of transactions, with a node killed every few seconds")
+@LongRunning("a soak with a kill every few seconds; ScenarioTest checks transactions in CI")
 @RaftlogCluster(nodes = 3)
 class KafkaExactlyOnceTest {
     private static final int PARTITIONS = 3;

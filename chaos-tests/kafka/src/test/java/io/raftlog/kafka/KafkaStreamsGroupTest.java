@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftlog.client.admin.GroupLag;
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka Streams with {@code group.protocol=streams} (KIP-1071), where the coordinator assigns tasks and creates topics. */
-@Slow("a Streams application, while the node of its coordinator is killed")
+@LongRunning("a Streams application; StreamsGroupsTest runs in CI")
 @RaftlogCluster(nodes = 4)
 class KafkaStreamsGroupTest {
     private static final String APPLICATION = "words";

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka Streams: all that it has read is in what it writes, exactly once. */
-@Slow("a Streams application that is killed and starts again, while a node is killed")
+@LongRunning("a Streams application that is killed and restarted")
 @RaftlogCluster(nodes = 4)
 class KafkaStreamsTest {
     private static final List<String> REGIONS = List.of("north", "south", "west");

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** MirrorMaker 2 from one cluster to another. */
-@Slow("a second cluster, and MirrorMaker with its three connectors")
+@LongRunning("a second cluster, and MirrorMaker with its three connectors")
 @RaftlogCluster(nodes = 4)
 class MirrorMakerTest {
     private static final TopicPartition VISITS = new TopicPartition("visits", 0);

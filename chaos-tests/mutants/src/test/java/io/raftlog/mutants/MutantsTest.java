@@ -2,6 +2,7 @@ package io.raftlog.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.tier.LongRunning;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>{@code -Draftlog.mutants=M6,M12} runs these alone, {@code M5} all whose number is that. What was noticed by what, and
  * how fast, is in {@code target/mutants/report.txt} afterwards.
  */
+@LongRunning("a process for each mutant, five minutes in all")
 class MutantsTest {
     private static final Path FOLDER = Path.of("target/mutants");
     private static final List<String> REPORT = new ArrayList<>();

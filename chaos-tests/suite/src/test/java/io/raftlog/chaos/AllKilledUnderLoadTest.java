@@ -8,7 +8,7 @@ import io.raftlog.client.Producer;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.NewTopic;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** All nodes are killed at once, again and again, in the middle of writing: each time they come back by themselves. */
-@Slow("kills all nodes five times")
+@LongRunning("a soak; PowerCutTest stops all nodes under load in CI")
 class AllKilledUnderLoadTest {
     private static final int ROUNDS = 5;
     private static final int NODES = 3;

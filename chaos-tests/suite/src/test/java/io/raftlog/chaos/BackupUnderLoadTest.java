@@ -12,7 +12,7 @@ import io.raftlog.client.admin.CompactionReport;
 import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.model.TopicPartition;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tools.backup.Backup;
 import io.raftlog.tools.backup.Restore;
 import io.raftlog.tools.cluster.LocalCluster;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A backup is taken while producers write and a group commits. What was acknowledged before it began is in the cluster to
  * which it is restored, at the same offsets.
  */
-@Slow("two clusters of three nodes")
+@LongRunning("two clusters of three nodes; BackupCommandsTest runs in CI")
 class BackupUnderLoadTest {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
     private static final int ENOUGH = 20_000;

@@ -14,7 +14,7 @@ import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.TransactionListing;
 import io.raftlog.common.JavaProgram;
 import io.raftlog.model.TopicPartition;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A group whose nodes and members are killed, and whose members are replaced while they are suspended: its output is as
  * if nothing had happened.
  */
-@Slow("writes while nodes and members are killed")
+@LongRunning("a soak with random kills; ScenarioTest checks transactions in CI")
 class ExactlyOnceTest {
     private static final int SECONDS = Integer.getInteger("raftlog.exactly.once.seconds", 20);
     private static final long SEED = Long.getLong("raftlog.seed", System.nanoTime());

@@ -13,6 +13,7 @@ import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.TopicDescription;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
@@ -86,6 +87,7 @@ class FailureDetectionTest {
                         .allSatisfy(peer -> assertThat(peer.reason()).contains("nothing listens at")));
     }
 
+    @LongRunning("starts a cluster twice; the kill of a partition leader runs in CI")
     @Test
     void theMetadataGetsANewLeaderAsWell() {
         int victim = client.admin().describeCluster().join().metadataLeader().orElseThrow();
@@ -98,6 +100,7 @@ class FailureDetectionTest {
         assertThat(client.admin().describeCluster().join().metadataLeader()).isNotEmpty();
     }
 
+    @LongRunning("starts a cluster twice; the kill of a partition leader runs in CI")
     @Test
     void whatAPausedNodeLedIsLedByOthersAndItAcceptsThatWhenItGoesOn() throws Exception {
         int victim = leaders().get(0);

@@ -13,7 +13,7 @@ import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.model.TopicPartition;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Members of a group come and go while node processes are killed: every record is delivered, none is left out, and no
  * committed offset goes back.
  */
-@Slow("writes while nodes are killed and members come and go")
+@LongRunning("a soak with random kills; ScenarioTest checks groups in CI")
 class GroupChaosTest {
     private static final int RECORDS = Integer.getInteger("raftlog.group.records", 20_000);
     private static final int SECONDS = Integer.getInteger("raftlog.group.seconds", 12);

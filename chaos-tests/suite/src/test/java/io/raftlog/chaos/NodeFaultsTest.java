@@ -14,7 +14,7 @@ import io.raftlog.client.admin.TopicDescription;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.model.TopicPartition;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,7 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Three node processes, and what a user's records go through when they are killed, paused and restarted. */
-@Slow("kills, pauses and restarts every node")
+@LongRunning("a soak that kills, pauses and restarts every node; ScenarioTest has these faults in CI")
 class NodeFaultsTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
     private static final int KEYS = 50;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.raftlog.fault.FaultKind;
 import io.raftlog.fault.Testbed;
 import io.raftlog.fault.net.NodeCables;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.verify.ClientLibrary;
@@ -34,9 +35,9 @@ import org.junit.jupiter.api.io.TempDir;
  * history of what the clients saw is judged. What is sent and what is done follow from a seed; which node is hit is seen when its time
  * has come.
  */
-@Slow("minutes: a cluster for each scenario")
+@Slow("a cluster for each scenario")
 class ScenarioTest {
-    private static final long SEED = Long.getLong("raftlog.scenario.seed", 20_26);
+    private static final long SEED = Long.getLong("raftlog.seed", System.nanoTime());
     private static final LocalCluster.Layout LAYOUT = LocalCluster.Layout.DEFAULT.withFirstPort(22_801);
     private static final Duration WORK = Duration.ofSeconds(12);
     private static final int ACKS_BEFORE = 100;
@@ -48,8 +49,8 @@ class ScenarioTest {
     private Path folder;
 
     @Test
-    void aLeaderIsKilledThenOneStandsStillForFiveSeconds() throws Exception {
-        assertHolds(fault(FaultKind.KILL, 1), fault(FaultKind.PAUSE, 5));
+    void leadersAreKilledThenPausedThenCutOff() throws Exception {
+        assertHolds(fault(FaultKind.KILL, 1), fault(FaultKind.PAUSE, 5), fault(FaultKind.CUT, 6));
     }
 
     /** The leader of the metadata coordinates all groups. */
@@ -63,11 +64,13 @@ class ScenarioTest {
                 fault(FaultKind.KILL, FaultTarget.METADATA_LEADER, 1));
     }
 
+    @LongRunning("about a minute")
     @Test
     void leadersAreCutOffBothWaysThenOneWayThenTheirLinksComeAndGo() throws Exception {
         assertHolds(fault(FaultKind.CUT, 6), fault(FaultKind.ONE_WAY, 6), fault(FaultKind.FLAP, 6));
     }
 
+    @LongRunning("about a minute")
     @Test
     void aLeaderStandsStillAndIsCutOffWhenItGoesOn() throws Exception {
         var cut = new Overlap(FaultKind.CUT, Duration.ofSeconds(2), Duration.ofSeconds(2), true, SEED);
@@ -78,6 +81,7 @@ class ScenarioTest {
         assertThat(result.timeline().get(1).at()).isBetween(pause.at(), pause.at() + pause.lasted());
     }
 
+    @LongRunning("about a minute")
     @Test
     void aReplicaOfALeaderMovesAndTheLeaderIsKilledMeanwhile() throws Exception {
         var kill = new Overlap(FaultKind.KILL, Duration.ofMillis(300), Duration.ZERO, true, SEED);
@@ -88,6 +92,7 @@ class ScenarioTest {
                 fault(FaultKind.MOVE, 2).overlappedBy(kill));
     }
 
+    @LongRunning("about a minute")
     @Test
     void theDiskOfALeaderFailsAForceFillsUpAndLosesPower() throws Exception {
         assumeAvailable(FaultKind.FSYNC, FaultKind.DISK_FULL, FaultKind.POWER);
@@ -100,6 +105,7 @@ class ScenarioTest {
                 fault(FaultKind.POWER, 2));
     }
 
+    @LongRunning("about a minute")
     @Test
     void theCableOfALeaderIsPulled() throws Exception {
         assumeAvailable(FaultKind.UNPLUG);
@@ -111,6 +117,7 @@ class ScenarioTest {
                 fault(FaultKind.UNPLUG, 6));
     }
 
+    @LongRunning("about a minute")
     @Test
     void theClockOfALeaderJumpsAheadAndBack() throws Exception {
         assumeAvailable(FaultKind.CLOCK);

@@ -17,7 +17,7 @@ import io.raftlog.fault.FaultKind;
 import io.raftlog.fault.Testbed;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three node processes whose clocks jump by more than a topic keeps its records. */
-@Slow("a cluster whose clocks jump")
+@LongRunning("a cluster whose clocks jump, which takes a C compiler")
 class WrongClocksTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
     private static final Duration KEPT_FOR = Duration.ofDays(7);

@@ -11,6 +11,7 @@ import io.raftlog.client.admin.NodeNotice;
 import io.raftlog.fault.disk.LoopDisk;
 import io.raftlog.fault.disk.SystemCallFault;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.cluster.LocalCluster.NodeState;
 import io.raftlog.tools.cluster.LocalClusterException;
@@ -34,6 +35,7 @@ class DiskFaultsTest {
     @TempDir
     Path folder;
 
+    @LongRunning("fills a disk three times")
     @Test
     void aNodeThatRunsOutOfSpaceStopsAndComesBackOnceThereIsSome() throws Exception {
         assumeTrue(LoopDisk.unavailable().isEmpty(), () -> "no disk to fill: " + LoopDisk.unavailable());

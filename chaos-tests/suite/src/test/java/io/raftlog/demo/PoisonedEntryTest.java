@@ -11,7 +11,7 @@ import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.raft.FailStop;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalCluster.NodeReport;
 import java.io.IOException;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three node processes, and in the Raft log of a partition, on all their disks, an entry that cannot be applied. */
-@Slow("a cluster that is poisoned")
+@LongRunning("a cluster that is restarted several times")
 class PoisonedEntryTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
     private static final int NODES = 3;

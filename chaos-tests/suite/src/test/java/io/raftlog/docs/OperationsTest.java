@@ -3,7 +3,7 @@ package io.raftlog.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.MatchResult;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What {@code docs/operations.md} tells to type is typed, on machines as it describes them. */
-@Slow("four nodes on machines of their own, which are replaced and removed")
+@LongRunning("four nodes on network hosts, which are replaced and removed")
 class OperationsTest {
     /** A block of commands with the machines that it is for, or a comment with what happens to a machine. */
     private static final Pattern STEP =

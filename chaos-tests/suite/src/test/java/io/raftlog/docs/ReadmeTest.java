@@ -3,6 +3,7 @@ package io.raftlog.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftlog.tier.Slow;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -61,6 +62,7 @@ class ReadmeTest {
         }
     }
 
+    @Slow("some thirty commands on three nodes")
     @Test
     void itsCommandsPrintWhatItShows() throws Exception {
         Shell shell = new Shell(folder);
@@ -83,6 +85,7 @@ class ReadmeTest {
         }
     }
 
+    @Slow("runs the demo")
     @Test
     void itsDemoPrintsWhatItShows() throws Exception {
         String printed = new Shell(folder).run("./raftlog demo --records 20000 2>errors");
@@ -91,6 +94,7 @@ class ReadmeTest {
     }
 
     /** For a quarter of the time: which faults there are differs anyway. */
+    @Slow("runs verify")
     @Test
     void itsVerificationPrintsWhatItShows() throws Exception {
         String printed = new Shell(folder).run("./raftlog verify --seed 3 --duration 15s");

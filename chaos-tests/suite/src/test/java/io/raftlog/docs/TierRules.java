@@ -30,12 +30,11 @@ class TierRules {
                 .allSatisfy(file -> assertThat(endings).anyMatch(file.toString()::endsWith));
     }
 
-    /** The mutants have a profile of their own. */
     @Test
     void noModuleLeavesAnyOut() throws IOException {
         assertThat(Repository.files("/", "pom.xml"))
                 .flatExtracting(pom -> found(EXCLUDE, text(pom)))
-                .containsExactly("**/MutantsTest.java");
+                .isEmpty();
     }
 
     private static List<String> found(Pattern pattern, String text) {

@@ -2,13 +2,13 @@ package io.raftlog.docs;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Mistakes that only show on several machines. Each is named with its setting where people look. */
-@Slow("three nodes on machines of their own")
+@LongRunning("three nodes on network hosts, restarted for each case")
 class UnreachablePortsTest {
     private static final String START = "setsid raftlog server start --config /etc/raftlog/node.properties"
             + " </dev/null >>/var/journal 2>&1 & echo $! >/var/pid";
