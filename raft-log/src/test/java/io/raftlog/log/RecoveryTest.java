@@ -134,7 +134,7 @@ class RecoveryTest {
         assertThatThrownBy(() -> PartitionLog.open(directory, SETTINGS, disk)).isInstanceOf(CorruptLogException.class);
     }
 
-    /** As if an older version had run in between. */
+    /** Segments below the log start offset hold nothing that a reader may see. */
     @Test
     void aLogMayStartAtItsCheckpointsLogStart() throws IOException {
         loseFirstFile();

@@ -4,7 +4,7 @@ import io.raftlog.raft.EntryId;
 
 /** Content of a durable mark. */
 sealed interface DurableMarkContent {
-    /** There is none: the replica is new, or was written by a version without marks. */
+    /** There is no mark: the replica is new, or it crashed right after a seed was installed. */
     record Absent() implements DurableMarkContent {}
 
     /** There is one, but it cannot be read. */

@@ -145,8 +145,7 @@ public final class StartGate implements AutoCloseable {
                 restored.last(),
                 files.map(own -> check(own, restored.last(), mark)).orElse(EntryCheck.NOTHING));
         Optional<GroupState> stopped = Optional.ofNullable(stoppedInOrder.get(groupId));
-        VoteBackupContent votes =
-                Files.isDirectory(log(groupId)) ? VoteBackup.read(disk, log(groupId)) : new VoteBackupContent.Absent();
+        VoteBackupContent votes = Files.isDirectory(log(groupId)) ? VoteBackup.read(disk, log(groupId)) : new VoteBackupContent.Unreadable(log(groupId) + " is missing");
         var lowerBounds = new LogLowerBounds(mark, restored, stopped, votes, history);
         boolean onDisk =
                 stopped.filter(state -> state.last().equals(scan.last())).isPresent();
@@ -194,7 +193,7 @@ public final class StartGate implements AutoCloseable {
     private static void tell(UUID groupId, Examined examined) {
         if (!examined.scan().blank() && !(examined.mark() instanceof DurableMarkContent.At)) {
             LOG.info(
-                    "Raft group {} has no durable mark, because an older version wrote it: opened as it is, up to {}",
+                    "Raft group {} has no readable durable mark; its Raft log is intact and opens with {}",
                     groupId,
                     examined.scan().last());
         }

@@ -15,12 +15,12 @@ import java.util.Optional;
  *
  * <p>Restoring a vote is safe because every vote that left this node is in the backup. If entries have a later term
  * than the backup, this replica has sent no vote in that term; it continues there without one. It may forget a term
- * that it only heard of, but Raft's safety depends on votes and entries alone. Members are safe too: those that Ratis
- * has written to its file are in the backup, and later ones are in the Raft log, which Ratis reads afterwards.
+ * that it only learned from another node, but Raft's safety depends on votes and entries alone. Members are safe too:
+ * those that Ratis has written to its file are in the backup, and later ones are in the Raft log, which Ratis reads
+ * afterwards.
  *
  * <p>Without a valid backup even an undamaged vote cannot be trusted, because Ratis may write two different votes in a
- * term. The replica then continues in the next term, in which it has not voted. (If there is no backup at all, the last
- * version that ran here did not write one.)
+ * term. The replica then continues in the next term, in which it has not voted.
  *
  * <p>A vote with an older term than the backup is not repaired: the newer one was durable, so the whole disk may have
  * been reset to an older state.
@@ -29,7 +29,7 @@ import java.util.Optional;
  *
  * @param problem why the files cannot be repaired or trusted
  * @param vote the restored one; empty if the one in the file is used
- * @param putsBackLost whether a file is damaged or missing, so it has changed since the node was stopped
+ * @param putsBackLost whether a damaged or missing file is restored, which explains a change since the clean shutdown
  * @param steps the repairs
  * @param what the same, for the node's log
  */
@@ -46,12 +46,7 @@ record VoteRepair(
 
     /** @param lastTerm term of the last entry in the replica's Raft log or checkpoint */
     static VoteRepair of(RaftLogScan scan, VoteBackupContent copy, long lastTerm) {
-        if (copy instanceof VoteBackupContent.Of of) {
-            return by(of, scan, lastTerm);
-        }
-        return copy instanceof VoteBackupContent.Unreadable unreadable
-                ? without(scan.votes().problem(), unreadable.why(), scan)
-                : none(scan.votes().problem());
+        return copy instanceof VoteBackupContent.Unreadable unreadable ? without(scan.votes().problem(), unreadable.why(), scan) : by((VoteBackupContent.Of) copy, scan, lastTerm);
     }
 
     private static VoteRepair none(Optional<String> problem) {

@@ -140,7 +140,7 @@ public final class RaftHost implements AutoCloseable {
                                 config.electionTimeout().dividedBy(HEARTBEATS_PER_TIMEOUT),
                                 proposals::answer,
                                 this::confirmsVote,
-                                states::answer,
+                                states::handle,
                                 opening,
                                 newReplicas)
                         .asParameters())
@@ -308,7 +308,7 @@ public final class RaftHost implements AutoCloseable {
      * @param timeout for each chunk
      */
     public CompletableFuture<Optional<ByteBuffer>> askState(UUID groupId, int nodeId, Duration timeout) {
-        return states.ask(groupId, nodeId, timeout);
+        return states.fetch(groupId, nodeId, timeout);
     }
 
     /**

@@ -24,85 +24,85 @@ final class ServedStates {
     }
 
     /** Guarded by itself. */
-    private static final class Held {
-        long number;
+    private static final class Cached {
+        long id;
 
         @Nullable
         ByteString state;
 
         int crc;
-        long asked;
+        long requests;
     }
 
     private final Source source;
-    private final int pieceBytes;
-    private final Executor afterAWhile;
-    private final Map<UUID, Held> held = new ConcurrentHashMap<>();
+    private final int chunkBytes;
+    private final Executor expiry;
+    private final Map<UUID, Cached> cache = new ConcurrentHashMap<>();
 
     /**
-     * @param pieceBytes largest chunk
-     * @param afterAWhile runs a delayed task that drops a state which is no longer read
+     * @param chunkBytes largest chunk
+     * @param expiry runs a delayed task that drops a state which is no longer read
      */
-    ServedStates(Source source, int pieceBytes, Executor afterAWhile) {
+    ServedStates(Source source, int chunkBytes, Executor expiry) {
         this.source = source;
-        this.pieceBytes = pieceBytes;
-        this.afterAWhile = afterAWhile;
+        this.chunkBytes = chunkBytes;
+        this.expiry = expiry;
     }
 
     /** The requested chunk; if that state is not kept any more, the first chunk of one that is. */
-    StateChunk piece(UUID groupId, StateRequest.Place wanted) throws IOException {
-        Held one = held.computeIfAbsent(groupId, id -> new Held());
-        synchronized (one) {
+    StateChunk chunk(StateRequest request) throws IOException { UUID groupId = request.groupId();
+        Cached cached = cache.computeIfAbsent(groupId, id -> new Cached());
+        synchronized (cached) {
             // Under the lock: two requests at the same time must not create the state twice.
-            ByteString state = one.state == null ? make(groupId, one) : one.state;
-            long from = one.number == wanted.state() ? wanted.offset() : 0;
+            ByteString state = cached.state == null ? create(groupId, cached) : cached.state;
+            long from = cached.id == request.stateId() ? request.offset() : 0;
             if (from < 0 || from > state.size()) {
                 throw new IOException(
                         "the state of group " + groupId + " has " + state.size() + " bytes, none at " + from);
             }
-            int end = (int) Math.min(from + pieceBytes, state.size());
-            one.asked++;
+            int end = (int) Math.min(from + chunkBytes, state.size());
+            cached.requests++;
             if (end == state.size()) {
-                drop(groupId, one);
+                drop(groupId, cached);
             }
-            return new StateChunk(one.number, state.size(), one.crc, state.substring((int) from, end));
+            return new StateChunk(cached.id, state.size(), cached.crc, state.substring((int) from, end));
         }
     }
 
-    private ByteString make(UUID groupId, Held one) throws IOException {
+    private ByteString create(UUID groupId, Cached cached) throws IOException {
         try {
             ByteString state = source.stateOf(groupId);
             if (state.size() > StateChunk.MAX_STATE_BYTES) {
                 throw new IOException("the state of group " + groupId + " has " + state.size()
                         + " bytes, more than the " + StateChunk.MAX_STATE_BYTES + " that a node takes");
             }
-            one.number = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
-            one.crc = StateChunk.crcOf(state);
-            one.state = state;
-            dropUnlessAsked(groupId, one, one.asked + 1);
+            cached.id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+            cached.crc = StateChunk.crcOf(state);
+            cached.state = state;
+            dropIfIdle(groupId, cached, cached.requests + 1);
             return state;
         } finally {
-            if (one.state == null) {
-                held.remove(groupId, one);
+            if (cached.state == null) {
+                cache.remove(groupId, cached);
             }
         }
     }
 
-    private void dropUnlessAsked(UUID groupId, Held one, long asked) {
-        afterAWhile.execute(() -> {
-            synchronized (one) {
-                if (one.asked == asked || one.state == null) {
-                    drop(groupId, one);
+    private void dropIfIdle(UUID groupId, Cached cached, long requestsBefore) {
+        expiry.execute(() -> {
+            synchronized (cached) {
+                if (cached.requests == requestsBefore || cached.state == null) {
+                    drop(groupId, cached);
                 } else {
-                    dropUnlessAsked(groupId, one, one.asked);
+                    dropIfIdle(groupId, cached, cached.requests);
                 }
             }
         });
     }
 
-    private void drop(UUID groupId, Held one) {
-        held.remove(groupId, one);
+    private void drop(UUID groupId, Cached cached) {
+        cache.remove(groupId, cached);
         // The scheduled task that checks for readers still refers to this object, so only the bytes are released.
-        one.state = null;
+        cached.state = null;
     }
 }

@@ -15,27 +15,24 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  *
  * <p>Immutable.
  *
- * @param state a number that identifies the state
+ * @param stateId random, and the same in all chunks of one state
  * @param totalBytes size of the whole state; 0 if there is none
  */
-record StateChunk(long state, long totalBytes, int crc, ByteString bytes) {
+record StateChunk(long stateId, long totalBytes, int crc, ByteString bytes) {
     /** Largest state that a node receives, since it is kept in memory. */
     static final long MAX_STATE_BYTES = 1L << 30;
 
     private static final int HEADER_BYTES = 2 * Long.BYTES + Integer.BYTES;
 
-    /** A state that came whole: it has no further chunks. */
-    static StateChunk whole(ByteString state) {
-        return new StateChunk(0, state.size(), crcOf(state), state);
-    }
+    
 
     boolean isOfSameState(StateChunk other) {
-        return state == other.state && totalBytes == other.totalBytes && crc == other.crc;
+        return stateId == other.stateId && totalBytes == other.totalBytes && crc == other.crc;
     }
 
     ByteString encode() {
         return Bytes.share(ByteBuffer.allocate(HEADER_BYTES)
-                        .putLong(state)
+                        .putLong(stateId)
                         .putLong(totalBytes)
                         .putInt(crc)
                         .flip())
@@ -47,12 +44,12 @@ record StateChunk(long state, long totalBytes, int crc, ByteString bytes) {
             throw new IOException("a piece of a state is cut short: " + encoded.size() + " bytes");
         }
         ByteBuffer header = encoded.substring(0, HEADER_BYTES).asReadOnlyByteBuffer();
-        var piece =
+        var chunk =
                 new StateChunk(header.getLong(), header.getLong(), header.getInt(), encoded.substring(HEADER_BYTES));
-        if (piece.totalBytes < 0 || piece.totalBytes > MAX_STATE_BYTES) {
-            throw new IOException("a state of " + piece.totalBytes + " bytes is not in 0.." + MAX_STATE_BYTES);
+        if (chunk.totalBytes < 0 || chunk.totalBytes > MAX_STATE_BYTES) {
+            throw new IOException("a state of " + chunk.totalBytes + " bytes is not in 0.." + MAX_STATE_BYTES);
         }
-        return piece;
+        return chunk;
     }
 
     static int crcOf(ByteString state) {

@@ -1,6 +1,7 @@
 package io.raftlog.raft.state;
 
 import java.io.IOException;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -12,22 +13,22 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the thread that completes the latest request.
  */
 final class StateDownload {
-    /** Requests a chunk. */
+    /** Sends an encoded {@link StateRequest} and completes with the encoded {@link StateChunk}. */
     @FunctionalInterface
     interface Source {
-        CompletableFuture<StateChunk> ask(StateRequest.Place wanted);
+        CompletableFuture<ByteString> send(ByteString request);
     }
 
     /** Restarts after which the download fails. */
-    private static final int MAX_BEGINNINGS = 5;
+    private static final int MAX_ATTEMPTS = 5;
 
-    private final Source source;
-    private final CompletableFuture<ByteString> whole = new CompletableFuture<>();
+    private final UUID groupId; private final Source source;
+    private final CompletableFuture<ByteString> result = new CompletableFuture<>();
     private @Nullable StateChunk first;
-    private ByteString read = ByteString.EMPTY;
-    private int beginnings;
+    private ByteString received = ByteString.EMPTY;
+    private int attempts;
 
-    private StateDownload(Source source) {
+    private StateDownload(UUID groupId, Source source) { this.groupId = groupId;
         this.source = source;
     }
 
@@ -35,54 +36,49 @@ final class StateDownload {
      * Completes with the whole state, after checking its CRC; empty if there is none. Fails if a chunk cannot be
      * fetched.
      */
-    static CompletableFuture<ByteString> whole(Source source) {
-        var reading = new StateDownload(source);
-        reading.askOn();
-        return reading.whole;
+    static CompletableFuture<ByteString> start(UUID groupId, Source source) { var download = new StateDownload(groupId, source);
+        download.requestNext();
+        return download.result;
     }
 
-    private void askOn() {
-        StateRequest.Place wanted =
-                first == null ? StateRequest.Place.BEGINNING : new StateRequest.Place(first.state(), read.size());
-        source.ask(wanted).whenComplete((piece, failure) -> {
-            try {
-                if (failure == null) {
-                    take(piece);
+    private void requestNext() {
+        var request = new StateRequest(groupId, first == null ? 0 : first.stateId(), received.size());
+        source.send(request.encode()).whenComplete((reply, failure) -> { try { if (failure == null) { onChunk(StateChunk.decode(reply));
                 } else {
-                    whole.completeExceptionally(failure);
+                    result.completeExceptionally(failure);
                 }
             } catch (IOException | RuntimeException e) {
-                whole.completeExceptionally(e);
+                result.completeExceptionally(e);
             }
         });
     }
 
-    private void take(StateChunk piece) throws IOException {
-        if (first == null || piece.state() != first.state()) {
-            begin(piece);
-        } else if (!piece.isOfSameState(first)) {
+    private void onChunk(StateChunk chunk) throws IOException {
+        if (first == null || chunk.stateId() != first.stateId()) {
+            restart(chunk);
+        } else if (!chunk.isOfSameState(first)) {
             throw new IOException("a chunk has the number of this state, but another size or CRC");
         }
-        read = read.concat(piece.bytes());
-        long missing = piece.totalBytes() - read.size();
-        if (missing < 0 || (missing > 0 && piece.bytes().isEmpty())) {
-            throw new IOException("of a state of " + piece.totalBytes() + " bytes came " + read.size());
+        received = received.concat(chunk.bytes());
+        long missing = chunk.totalBytes() - received.size();
+        if (missing < 0 || (missing > 0 && chunk.bytes().isEmpty())) {
+            throw new IOException("of a state of " + chunk.totalBytes() + " bytes came " + received.size());
         }
         if (missing > 0) {
-            askOn();
-        } else if (StateChunk.crcOf(read) == piece.crc()) {
-            whole.complete(read);
+            requestNext();
+        } else if (StateChunk.crcOf(received) == chunk.crc()) {
+            result.complete(received);
         } else {
-            throw new IOException("a state of " + piece.totalBytes() + " bytes has a wrong CRC");
+            throw new IOException("a state of " + chunk.totalBytes() + " bytes has a wrong CRC");
         }
     }
 
-    private void begin(StateChunk piece) throws IOException {
-        beginnings++;
-        if (beginnings > MAX_BEGINNINGS) {
-            throw new IOException("the state was dropped " + MAX_BEGINNINGS + " times before it was read to its end");
+    private void restart(StateChunk chunk) throws IOException {
+        attempts++;
+        if (attempts > MAX_ATTEMPTS) {
+            throw new IOException("the state was dropped " + MAX_ATTEMPTS + " times before it was read to its end");
         }
-        first = piece;
-        read = ByteString.EMPTY;
+        first = chunk;
+        received = ByteString.EMPTY;
     }
 }

@@ -28,13 +28,13 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  */
 public final class StateTransfer {
     /** Small enough not to delay other messages to that node. */
-    private static final int PIECE_BYTES = 2 << 20;
+    private static final int CHUNK_BYTES = 2 << 20;
 
-    private static final Duration HELD = Duration.ofSeconds(30);
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
 
     private final Supplier<RaftServer> server;
-    private final ServedStates held = new ServedStates(
-            this::stateOf, PIECE_BYTES, CompletableFuture.delayedExecutor(HELD.toMillis(), TimeUnit.MILLISECONDS));
+    private final ServedStates served = new ServedStates(
+            this::stateOf, CHUNK_BYTES, CompletableFuture.delayedExecutor(IDLE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
 
     /** @param server this node's; available before the first request */
     public StateTransfer(Supplier<RaftServer> server) {
@@ -45,7 +45,7 @@ public final class StateTransfer {
      * @param nodeId a member, as this node knows the group
      * @param timeout for each chunk
      */
-    public CompletableFuture<Optional<ByteBuffer>> ask(UUID groupId, int nodeId, Duration timeout) {
+    public CompletableFuture<Optional<ByteBuffer>> fetch(UUID groupId, int nodeId, Duration timeout) {
         RaftPeer member;
         try {
             member = server.get()
@@ -59,12 +59,8 @@ public final class StateTransfer {
             return CompletableFuture.failedFuture(new IOException(
                     "node " + nodeId + " is no member of group " + groupId + ", as far as is known here"));
         }
-        var source = new StateCalls(
-                groupId,
-                question -> ((PeerTransport) server.get().getServerRpc())
-                        .askState(member, question)
-                        .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS));
-        return StateDownload.whole(source)
+        var transport = (PeerTransport) server.get().getServerRpc();
+        return StateDownload.start(groupId, request -> transport.askState(member, request).orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS))
                 // Not on the thread that reads the connection: assembling a large state takes a while.
                 .thenApplyAsync(state -> Optional.of(Bytes.buffer(state)).filter(ByteBuffer::hasRemaining));
     }
@@ -73,12 +69,8 @@ public final class StateTransfer {
      * Throws {@link IllegalArgumentException} on an invalid request, {@link UncheckedIOException} if the state cannot
      * be read.
      */
-    public ByteString answer(ByteString asked) {
-        StateRequest question = StateRequest.decode(asked);
-        try {
-            return question.wanted().isPresent()
-                    ? held.piece(question.groupId(), question.wanted().get()).encode()
-                    : stateOf(question.groupId());
+    public ByteString handle(ByteString request) {
+        try { return served.chunk(StateRequest.decode(request)).encode();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -75,10 +75,9 @@ final class PeerConnection {
      * Checks that the node at the other end has this connection's name; blocks for at most a second. Addresses may be
      * given to other machines, and the acknowledgement of a node that is asked twice would count twice.
      *
-     * @return false if it runs an earlier version, which cannot tell
      * @throws IOException if it is another node or does not answer; the connection is then closed
      */
-    boolean identify() throws IOException {
+    void identify() throws IOException {
         try {
             String found = PeerTransport.await(
                             call(FrameKind.IDENTIFY, new Frame.Payload.Bytes(ByteString.EMPTY)), CONNECT_TIMEOUT_MS)
@@ -86,10 +85,7 @@ final class PeerConnection {
             if (!found.equals(name)) {
                 throw new IOException("node " + found + " answers there");
             }
-            return true;
-        } catch (RemoteFailureException unknownQuestion) {
-            return false;
-        } catch (IOException e) {
+            } catch (IOException e) {
             close(e);
             throw e;
         }

@@ -87,9 +87,9 @@ final class Peers {
     private static boolean answers(RaftPeerId id, InetSocketAddress address) {
         try {
             PeerConnection trial = PeerConnection.to(address, id.toString(), () -> {});
-            boolean answers = trial.identify();
+            trial.identify();
             trial.close(new IOException("it was a trial"));
-            return answers;
+            return true;
         } catch (IOException e) {
             LOG.debug("{} does not answer at {}", id, address, e);
             return false;

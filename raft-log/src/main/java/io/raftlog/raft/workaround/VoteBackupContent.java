@@ -8,10 +8,9 @@ import java.util.Optional;
  * <p>Part of {@link VoteBackup}.
  */
 public sealed interface VoteBackupContent {
-    /** There is none: the directory was written by an older version. */
-    record Absent() implements VoteBackupContent {}
+    
 
-    /** There is one, but it cannot be read. */
+    /** The backup is damaged or missing. It is missing in a new replica, which has no vote to lose. */
     record Unreadable(String why) implements VoteBackupContent {}
 
     /**

@@ -259,7 +259,7 @@ class CorruptionTableTest {
     }
 
     @Test
-    void aDirectoryFromBeforeTheGateOpensWithEverything() throws Exception {
+    void aMissingDurableMarkIsWrittenAgain() throws Exception {
         Path copy = directory.resolve("copy");
         LonePartition.copy(images.resolve("killed"), copy);
         Files.delete(LonePartition.files(copy).resolve(DurableMark.FILE));

@@ -2,6 +2,7 @@ package io.raftlog.raft.gate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.EntryCheck;
 import io.raftlog.raft.EntryId;
 import io.raftlog.raft.MachineContent;
@@ -11,6 +12,7 @@ import io.raftlog.raft.gate.GateVerdict.OpenAfterCut;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
 import io.raftlog.raft.workaround.SavedVote;
 import io.raftlog.raft.workaround.Vote;
+import io.raftlog.raft.workaround.VoteBackup;
 import io.raftlog.raft.workaround.VoteBackupContent;
 import io.raftlog.raft.workaround.VoteFiles;
 import java.io.IOException;
@@ -33,7 +35,7 @@ class GateDecisionTest {
     private EntryId checkpoint = EntryId.NONE;
     private boolean seeded;
     private Optional<CleanShutdown.GroupState> stopped = Optional.empty();
-    private VoteBackupContent copy = new VoteBackupContent.Absent();
+    private VoteBackupContent copy = new VoteBackupContent.Of(SavedVote.NOTHING, Optional.empty());
     private ReplicaHistory history = ReplicaHistory.UNKNOWN;
 
     private GateVerdict decide() throws IOException {
@@ -47,7 +49,7 @@ class GateDecisionTest {
     }
 
     @Test
-    void aNewReplicaOpens() throws IOException {
+    void aNewReplicaOpens() throws IOException { copy = VoteBackup.read(new LocalDisk(), group);
         assertThat(decide()).isEqualTo(new Open());
 
         mark = NO_MARK;
@@ -76,7 +78,7 @@ class GateDecisionTest {
     }
 
     @Test
-    void aLogOfAnOlderVersionWithoutAnyMarkOpensIfItIsInOrder() throws IOException {
+    void anIntactLogOpensWithoutAMark() throws IOException {
         mark = NO_MARK;
         new SyntheticRaftLog(group, 0, List.of(5, 5));
 
@@ -216,7 +218,7 @@ class GateDecisionTest {
     }
 
     @Test
-    void missingDamagedOrOldVotesAreQuarantined() throws IOException {
+    void missingDamagedOrOldVotesWithoutABackupAreQuarantined() throws IOException { copy = new VoteBackupContent.Unreadable("votes.copy is missing");
         new SyntheticRaftLog(group, 0, List.of(5, 5, 5));
         Path votes = group.resolve("current/raft-meta");
 

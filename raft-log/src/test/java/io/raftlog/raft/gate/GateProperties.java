@@ -10,6 +10,7 @@ import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.GateVerdict.OpenAfterCut;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
 import io.raftlog.raft.gate.SyntheticRaftLog.Place;
+import io.raftlog.raft.workaround.SavedVote;
 import io.raftlog.raft.workaround.VoteBackupContent;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -167,7 +168,7 @@ class GateProperties {
                         new DurableMarkContent.At(mark),
                         MachineContent.NOTHING,
                         Optional.empty(),
-                        new VoteBackupContent.Absent(),
+                        new VoteBackupContent.Of(SavedVote.NOTHING, Optional.empty()),
                         ReplicaHistory.UNKNOWN));
     }
 

@@ -75,7 +75,7 @@ class HostileGateFilesProperties {
         Files.write(directory.resolve(VoteBackup.FILE), copy);
 
         try {
-            assertThat(VoteBackup.read(new LocalDisk(), directory)).isNotInstanceOf(VoteBackupContent.Absent.class);
+            assertThat(VoteBackup.read(new LocalDisk(), directory)).isNotEqualTo(new VoteBackupContent.Unreadable(directory.resolve(VoteBackup.FILE) + " is missing"));
         } catch (NewerFormatException refused) {
             assertThat(refused).hasMessageContaining(VoteBackup.FILE);
         }

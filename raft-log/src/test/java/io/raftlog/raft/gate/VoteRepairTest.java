@@ -12,6 +12,7 @@ import io.raftlog.raft.gate.GateVerdict.OpenAfterCut;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
 import io.raftlog.raft.workaround.SavedVote;
 import io.raftlog.raft.workaround.Vote;
+import io.raftlog.raft.workaround.VoteBackup;
 import io.raftlog.raft.workaround.VoteBackupContent;
 import io.raftlog.raft.workaround.VoteFiles;
 import java.io.IOException;
@@ -33,7 +34,7 @@ class VoteRepairTest {
 
     private DurableMarkContent mark = new DurableMarkContent.At(EntryId.NONE);
     private MachineContent restored = MachineContent.NOTHING;
-    private VoteBackupContent copy = new VoteBackupContent.Absent();
+    private VoteBackupContent copy = new VoteBackupContent.Of(SavedVote.NOTHING, Optional.empty());
 
     private GateVerdict decide() throws IOException {
         return GateDecision.decide(
@@ -156,7 +157,7 @@ class VoteRepairTest {
         new SyntheticRaftLog(group, 0, List.of(5));
         var half = new VoteBackupContent.Of(
                 new SavedVote(new Vote(4, "n2"), Optional.empty(), false), Optional.of("one half is damaged"));
-        for (var reading : List.of(half, new VoteBackupContent.Unreadable("all zeros"))) {
+        for (var reading : List.of(half, new VoteBackupContent.Unreadable("all zeros"), VoteBackup.read(new LocalDisk(), group))) {
             for (String sound : List.of("term=4\nvotedFor=n2\n", "term=4\nvotedFor=n3\n")) {
                 Files.writeString(VoteFiles.vote(current()), sound);
                 copy = reading;
@@ -198,8 +199,7 @@ class VoteRepairTest {
 
         copy = new VoteBackupContent.Unreadable("it is all zeros");
         assertThat(reason(decide())).contains("raft-meta is damaged").contains("it is all zeros");
-        copy = new VoteBackupContent.Absent();
-        assertThat(reason(decide())).contains("raft-meta is damaged");
+        copy = VoteBackup.read(new LocalDisk(), group); assertThat(reason(decide())).contains("raft-meta is damaged").contains("votes.copy is missing");
         copy = new VoteBackupContent.Of(
                 new SavedVote(new Vote(4, "n2"), Optional.empty(), false), Optional.of("one half is damaged"));
         assertThat(reason(decide())).contains("raft-meta is damaged").contains("one half is damaged");

@@ -8,8 +8,6 @@ import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.host.RaftHost;
-import io.raftlog.raft.transport.PeerTransport;
-import io.raftlog.raft.transport.RemoteFailureException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -21,7 +19,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -30,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A state larger than a frame, sent over the connection that all other messages use. */
 class LargeStateTest {
     private static final UUID LARGE = new UUID(17, 1);
-    private static final UUID HELD_UP = new UUID(17, 2);
+    private static final UUID BLOCKED = new UUID(17, 2);
     private static final UUID SMALL = new UUID(17, 3);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final FailStop FAIL = (reason, cause) -> {
@@ -40,13 +37,13 @@ class LargeStateTest {
     private final List<RaftMember> members = LoopbackMembers.of(2);
     private final ByteBuffer large = ByteBuffer.wrap(random((21 << 20) + 1));
     private final ByteBuffer small = ByteBuffer.wrap(random(5));
-    private final CountDownLatch answers = new CountDownLatch(1);
+    private final CountDownLatch release = new CountDownLatch(1);
 
     @TempDir
     private Path folder;
 
-    private RaftHost asking;
-    private RaftHost asked;
+    private RaftHost client;
+    private RaftHost server;
 
     /** Has the state that the test sets. */
     private final class Stateful implements ReplicatedStateMachine {
@@ -63,9 +60,9 @@ class LargeStateTest {
 
         @Override
         public Optional<ByteBuffer> stateBytes() {
-            if (group.equals(HELD_UP)) {
+            if (group.equals(BLOCKED)) {
                 try {
-                    answers.await(DEADLINE.toSeconds(), TimeUnit.SECONDS);
+                    release.await(DEADLINE.toSeconds(), TimeUnit.SECONDS);
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                 }
@@ -76,55 +73,33 @@ class LargeStateTest {
 
     @BeforeEach
     void start() throws Exception {
-        asking = start(members.get(0));
-        asked = start(members.get(1));
-        for (UUID group : List.of(LARGE, HELD_UP, SMALL)) {
-            asking.addGroup(group, members);
-            asked.addGroup(group, members);
+        client = start(members.get(0));
+        server = start(members.get(1));
+        for (UUID group : List.of(LARGE, BLOCKED, SMALL)) {
+            client.addGroup(group, members);
+            server.addGroup(group, members);
         }
     }
 
     @AfterEach
     void stop() throws IOException {
-        answers.countDown();
-        asking.close();
-        asked.close();
+        release.countDown();
+        client.close();
+        server.close();
     }
 
     @Test
     void aLargeStateArrivesWholeAndDoesNotDisturbOtherCalls() {
-        CompletableFuture<Optional<ByteBuffer>> open = asking.askState(HELD_UP, 2, DEADLINE);
+        CompletableFuture<Optional<ByteBuffer>> pending = client.askState(BLOCKED, 2, DEADLINE);
 
-        assertThat(asking.askState(LARGE, 2, DEADLINE)).succeedsWithin(DEADLINE).isEqualTo(Optional.of(large));
+        assertThat(client.askState(LARGE, 2, DEADLINE)).succeedsWithin(DEADLINE).isEqualTo(Optional.of(large));
 
-        assertThat(open).isNotDone();
-        answers.countDown();
-        assertThat(open).succeedsWithin(DEADLINE).isEqualTo(Optional.of(small));
+        assertThat(pending).isNotDone();
+        release.countDown();
+        assertThat(pending).succeedsWithin(DEADLINE).isEqualTo(Optional.of(small));
     }
 
-    @Test
-    void anOlderNodeGetsTheWholeStateOnlyIfItFits() {
-        CompletableFuture<ByteString> open = askAsOlderNode(HELD_UP);
-
-        assertThat(askAsOlderNode(LARGE))
-                .failsWithin(DEADLINE)
-                .withThrowableThat()
-                .withCauseInstanceOf(RemoteFailureException.class)
-                .withMessageContaining(large.remaining() + " bytes");
-        assertThat(askAsOlderNode(SMALL)).succeedsWithin(DEADLINE).isEqualTo(ByteString.copyFrom(small.duplicate()));
-
-        assertThat(open).isNotDone();
-        answers.countDown();
-        assertThat(open).succeedsWithin(DEADLINE).isEqualTo(ByteString.copyFrom(small.duplicate()));
-    }
-
-    private CompletableFuture<ByteString> askAsOlderNode(UUID group) {
-        ByteString groupId = ByteString.copyFrom(ByteBuffer.allocate(16)
-                .putLong(group.getMostSignificantBits())
-                .putLong(group.getLeastSignificantBits())
-                .flip());
-        return ((PeerTransport) asking.raftServer().getServerRpc()).askState(PeerIds.peer(members.get(1)), groupId);
-    }
+    
 
     private static byte[] random(int size) {
         byte[] bytes = new byte[size];

@@ -3,7 +3,6 @@ package io.raftlog.raft.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftlog.raft.transport.RemoteFailureException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -11,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.function.UnaryOperator;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
@@ -27,77 +25,73 @@ class StateChunksProperties {
     private static final int HEADER_BYTES = 20;
 
     /** The node with the state, and its clock. */
-    private static final class Answerer {
-        final List<Runnable> afterAWhile = new ArrayList<>();
-        final ServedStates held;
+    private static final class Source {
+        final List<Runnable> delayedTasks = new ArrayList<>();
+        final ServedStates served;
         ByteString state;
-        int made;
-        int answered;
+        int created;
+        int replies;
 
-        Answerer(byte[] state, int pieceBytes) {
+        Source(byte[] state, int chunkBytes) {
             this.state = ByteString.copyFrom(state);
-            this.held = new ServedStates(
+            this.served = new ServedStates(
                     groupId -> {
-                        made++;
+                        created++;
                         return this.state;
                     },
-                    pieceBytes,
-                    afterAWhile::add);
+                    chunkBytes,
+                    delayedTasks::add);
         }
 
-        CompletableFuture<ByteString> call(ByteString question) {
+        CompletableFuture<ByteString> call(ByteString request) {
             try {
-                answered++;
-                StateRequest asked = StateRequest.decode(question);
-                return CompletableFuture.completedFuture(
-                        held.piece(asked.groupId(), asked.wanted().orElseThrow())
-                                .encode());
+                replies++;
+                return CompletableFuture.completedFuture(served.chunk(StateRequest.decode(request)).encode());
             } catch (IOException e) {
                 return CompletableFuture.failedFuture(e);
             }
         }
 
         CompletableFuture<ByteString> read() {
-            return read(answer -> answer);
+            return read(reply -> reply);
         }
 
-        CompletableFuture<ByteString> read(UnaryOperator<ByteString> onItsWay) {
-            return StateDownload.whole(
-                    new StateCalls(GROUP, question -> call(question).thenApply(onItsWay)));
+        CompletableFuture<ByteString> read(UnaryOperator<ByteString> inTransit) {
+            return StateDownload.start(GROUP, request -> call(request).thenApply(inTransit));
         }
 
-        void whilePasses() {
-            List<Runnable> due = List.copyOf(afterAWhile);
-            afterAWhile.clear();
+        void runDelayedTasks() {
+            List<Runnable> due = List.copyOf(delayedTasks);
+            delayedTasks.clear();
             due.forEach(Runnable::run);
         }
     }
 
     @Property
     void chunksOfAnySizeGiveTheWholeState(
-            @ForAll @Size(max = 300) byte[] state, @ForAll @IntRange(min = 1, max = 400) int pieceBytes) {
-        var answerer = new Answerer(state, pieceBytes);
+            @ForAll @Size(max = 300) byte[] state, @ForAll @IntRange(min = 1, max = 400) int chunkBytes) {
+        var source = new Source(state, chunkBytes);
 
-        assertThat(answerer.read())
+        assertThat(source.read())
                 .succeedsWithin(DEADLINE)
                 .extracting(ByteString::toByteArray)
                 .isEqualTo(state);
-        assertThat(answerer.made).isEqualTo(1);
-        assertThat(answerer.answered).isEqualTo(Math.max(1, (state.length + pieceBytes - 1) / pieceBytes));
+        assertThat(source.created).isEqualTo(1);
+        assertThat(source.replies).isEqualTo(Math.max(1, (state.length + chunkBytes - 1) / chunkBytes));
     }
 
     @Property
     void aByteThatChangesInTransferIsDetected(
             @ForAll @Size(min = 1, max = 100) byte[] state,
-            @ForAll @IntRange(min = 1, max = 50) int pieceBytes,
+            @ForAll @IntRange(min = 1, max = 50) int chunkBytes,
             @ForAll @IntRange(max = 99) int changed,
             @ForAll @IntRange(max = 7) int bit) {
-        var answerer = new Answerer(state, pieceBytes);
+        var source = new Source(state, chunkBytes);
         int at = changed % state.length;
 
-        CompletableFuture<ByteString> read = answerer.read(answer -> answerer.answered == at / pieceBytes + 1
-                ? flipped(answer, HEADER_BYTES + at % pieceBytes, bit)
-                : answer);
+        CompletableFuture<ByteString> read = source.read(reply -> source.replies == at / chunkBytes + 1
+                ? flipped(reply, HEADER_BYTES + at % chunkBytes, bit)
+                : reply);
 
         assertThat(read).failsWithin(DEADLINE).withThrowableThat().withMessageContaining("CRC");
     }
@@ -105,15 +99,15 @@ class StateChunksProperties {
     @Property
     void aDamagedReplyNeverGivesAWrongState(
             @ForAll @Size(min = 1, max = 100) byte[] state,
-            @ForAll @IntRange(min = 1, max = 50) int pieceBytes,
-            @ForAll @IntRange(min = 1, max = 5) int answer,
+            @ForAll @IntRange(min = 1, max = 50) int chunkBytes,
+            @ForAll @IntRange(min = 1, max = 5) int reply,
             @ForAll @IntRange(max = HEADER_BYTES) int changed,
             @ForAll @IntRange(max = 7) int bit)
             throws Exception {
-        var answerer = new Answerer(state, pieceBytes);
+        var source = new Source(state, chunkBytes);
 
         CompletableFuture<ByteString> read =
-                answerer.read(bytes -> answerer.answered == answer ? flipped(bytes, changed, bit) : bytes);
+                source.read(bytes -> source.replies == reply ? flipped(bytes, changed, bit) : bytes);
 
         assertThat(read).isDone();
         if (!read.isCompletedExceptionally()) {
@@ -128,37 +122,37 @@ class StateChunksProperties {
     }
 
     @Property
-    void ifTheStateIsDroppedOnTheWayTheNextIsReadFromItsBeginning(
+    void aDownloadRestartsIfTheSourceDropsItsState(
             @ForAll @Size(min = 10, max = 60) byte[] state,
             @ForAll @Size(max = 60) byte[] next,
-            @ForAll @IntRange(min = 1, max = 9) int pieceBytes,
+            @ForAll @IntRange(min = 1, max = 9) int chunkBytes,
             @ForAll @IntRange(min = 1, max = 3) int droppedAfter) {
-        var answerer = new Answerer(state, pieceBytes);
+        var source = new Source(state, chunkBytes);
 
-        CompletableFuture<ByteString> read = answerer.read(answer -> {
-            if (answerer.answered == Math.min(droppedAfter, (state.length - 1) / pieceBytes)) {
-                answerer.state = ByteString.copyFrom(next);
-                answerer.whilePasses();
-                answerer.whilePasses();
+        CompletableFuture<ByteString> read = source.read(reply -> {
+            if (source.replies == Math.min(droppedAfter, (state.length - 1) / chunkBytes)) {
+                source.state = ByteString.copyFrom(next);
+                source.runDelayedTasks();
+                source.runDelayedTasks();
             }
-            return answer;
+            return reply;
         });
 
         assertThat(read)
                 .succeedsWithin(DEADLINE)
                 .extracting(ByteString::toByteArray)
                 .isEqualTo(next);
-        assertThat(answerer.made).isEqualTo(2);
+        assertThat(source.created).isEqualTo(2);
     }
 
     @Example
     void aDownloadFailsIfTheStateIsDroppedRepeatedly() {
-        var answerer = new Answerer(new byte[10], 1);
+        var source = new Source(new byte[10], 1);
 
-        CompletableFuture<ByteString> read = answerer.read(answer -> {
-            answerer.whilePasses();
-            answerer.whilePasses();
-            return answer;
+        CompletableFuture<ByteString> read = source.read(reply -> {
+            source.runDelayedTasks();
+            source.runDelayedTasks();
+            return reply;
         });
 
         assertThat(read).failsWithin(DEADLINE).withThrowableThat().withMessageContaining("dropped 5 times");
@@ -166,56 +160,31 @@ class StateChunksProperties {
 
     @Example
     void aStateIsKeptOnlyWhileItIsBeingRead() throws Exception {
-        var answerer = new Answerer(new byte[10], 4);
-        StateChunk first = answerer.held.piece(GROUP, StateRequest.Place.BEGINNING);
-        answerer.held.piece(GROUP, new StateRequest.Place(first.state(), 4));
-        answerer.whilePasses();
+        var source = new Source(new byte[10], 4);
+        StateChunk first = source.served.chunk(new StateRequest(GROUP, 0, 0));
+        source.served.chunk(new StateRequest(GROUP, first.stateId(), 4));
+        source.runDelayedTasks();
 
-        assertThat(answerer.held.piece(GROUP, StateRequest.Place.BEGINNING)).isEqualTo(first);
-        answerer.whilePasses();
-        answerer.whilePasses();
-        assertThat(answerer.held
-                        .piece(GROUP, new StateRequest.Place(first.state(), 4))
-                        .state())
-                .isNotEqualTo(first.state());
-        assertThat(answerer.made).isEqualTo(2);
+        assertThat(source.served.chunk(new StateRequest(GROUP, 0, 0))).isEqualTo(first);
+        source.runDelayedTasks();
+        source.runDelayedTasks();
+        assertThat(source.served
+                        .chunk(new StateRequest(GROUP, first.stateId(), 4))
+                        .stateId())
+                .isNotEqualTo(first.stateId());
+        assertThat(source.created).isEqualTo(2);
     }
 
     @Example
     void aStateIsDroppedOnceItWasReadToItsEnd() throws Exception {
-        var answerer = new Answerer(new byte[10], 4);
-        assertThat(answerer.read()).succeedsWithin(DEADLINE);
-        answerer.state = ByteString.copyFrom(new byte[] {1});
+        var source = new Source(new byte[10], 4);
+        assertThat(source.read()).succeedsWithin(DEADLINE);
+        source.state = ByteString.copyFrom(new byte[] {1});
 
-        assertThat(answerer.read()).succeedsWithin(DEADLINE).isEqualTo(answerer.state);
+        assertThat(source.read()).succeedsWithin(DEADLINE).isEqualTo(source.state);
     }
 
-    @Example
-    void anOlderNodeIsAskedForTheWholeState() {
-        ByteString state = ByteString.copyFromUtf8("all of it");
-        var older = new StateCalls(
-                GROUP,
-                question -> question.size() == 16
-                        ? CompletableFuture.completedFuture(state)
-                        : CompletableFuture.failedFuture(
-                                new RemoteFailureException("n2", "a group id of " + question.size() + " bytes")));
-
-        assertThat(StateDownload.whole(older)).succeedsWithin(DEADLINE).isEqualTo(state);
-    }
-
-    @Example
-    void ifANodeRefusesBothRequestsBothReasonsAreReported() {
-        var refusing = new StateCalls(
-                GROUP,
-                question -> CompletableFuture.failedFuture(
-                        new RemoteFailureException("n2", "not asked with " + question.size())));
-
-        assertThat(StateDownload.whole(refusing))
-                .failsWithin(DEADLINE)
-                .withThrowableOfType(ExecutionException.class)
-                .withMessageContaining("not asked with 16")
-                .withMessageContaining("not asked with 32");
-    }
+    
 
     @Example
     void aStateAnnouncedAsTooLargeIsRejectedBeforeItIsReceived() {
