@@ -85,7 +85,7 @@ final class BackgroundTasks implements AutoCloseable {
                 groups,
                 transfer,
                 consensus.liveness()::mayLead,
-                id -> storage.replicas().find(id).ifPresent(LocalPartition::nudge));
+                id -> storage.replicas().find(id).ifPresent(LocalPartition::appendNoOp));
         this.balancing = new PeriodicTask("leader-balancer", () -> {
             balancer.pass();
             return config.timing().leaderBalance();
@@ -150,7 +150,7 @@ final class BackgroundTasks implements AutoCloseable {
                 config.foundingNodes(),
                 storage.directory().hasJoined(),
                 new HostedMetadataReplica(consensus.host(), storage.directory(), metadataGroupId, config),
-                other -> consensus.host().peers().look(metadataGroupId, other));
+                other -> consensus.host().peers().probe(metadataGroupId, other));
         ReplicaCapacity capacity = ReplicaCapacity.now().atMost(config.storage().maxReplicas());
         LOG.info("this node can hold {} replicas: its process may have {}", capacity.replicas(), capacity.limit());
         return new Registration(

@@ -130,7 +130,7 @@ record Consensus(
         NodeConfig config = node.config();
         var started = new CompletableFuture<RaftHost>();
         MetadataMembers members =
-                nodeId -> started.thenCompose(raft -> raft.askState(metadataGroupId, nodeId, MetadataGroup.TIMEOUT));
+                nodeId -> started.thenCompose(raft -> raft.fetchState(metadataGroupId, nodeId, MetadataGroup.TIMEOUT));
         RaftHost host = Listeners.raft(
                 new RaftHost.Config(
                         config.nodeId(),

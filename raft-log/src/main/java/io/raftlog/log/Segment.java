@@ -282,7 +282,7 @@ public final class Segment {
         BatchCursor cursor = scanFrom(baseOffset(), limit);
         TransactionIndex markers = new TransactionIndex();
         while (cursor.next()) {
-            if (!pace.allows(cursor.header().sizeInBytes())) {
+            if (!pace.acquire(cursor.header().sizeInBytes())) {
                 return false;
             }
             cursor.requireCrc();

@@ -36,7 +36,7 @@ public final class Throttle implements IoThrottle {
     }
 
     /** Reserves bytes without waiting; returns the nanoseconds until they may be sent. */
-    public synchronized long take(long bytes) {
+    public synchronized long reserve(long bytes) {
         long now = nanoTime.getAsLong();
         long due = Math.max(sentAt, now - MOST_SAVED_NANOS);
         sentAt = due + (long) ((double) bytes * TimeUnit.SECONDS.toNanos(1) / bytesPerSecond);
@@ -48,8 +48,8 @@ public final class Throttle implements IoThrottle {
      * set.
      */
     @Override
-    public boolean allows(long bytes) {
-        long nanos = take(bytes);
+    public boolean acquire(long bytes) {
+        long nanos = reserve(bytes);
         if (nanos >= LEAST_WAIT_NANOS) {
             try {
                 TimeUnit.NANOSECONDS.sleep(nanos);

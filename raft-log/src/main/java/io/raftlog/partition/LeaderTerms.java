@@ -23,7 +23,7 @@ final class LeaderTerms {
     private static final long BARRIER_RETRY_MS = 50;
 
     private final PartitionId id;
-    private final ReplaceableFiles files;
+    private final Supplier<OpenFiles> files;
     private final Runnable wakeReaders;
     private final PartitionLeader.Limits limits;
     private final Executor executor;
@@ -39,7 +39,7 @@ final class LeaderTerms {
      */
     LeaderTerms(
             PartitionId id,
-            ReplaceableFiles files,
+            Supplier<OpenFiles> files,
             Runnable wakeReaders,
             PartitionLeader.Limits limits,
             Executor executor,
@@ -82,14 +82,14 @@ final class LeaderTerms {
      */
     private void startLeading(long ofTerm) {
         stopLeading();
-        AppliedCommands applied = files.now().applied();
-        files.now().writes().settleEnd(applied.nextOffset());
+        AppliedCommands applied = files.get().applied();
+        files.get().writes().settleEnd(applied.nextOffset());
         leader = new PartitionLeader(
                 ofTerm,
                 applied.stateCopy(),
                 group.get(),
                 limits,
-                () -> files.now().applied().logStartOffset(),
+                () -> files.get().applied().logStartOffset(),
                 executor,
                 () -> settle(ofTerm),
                 new ProposalPacer(System::nanoTime));

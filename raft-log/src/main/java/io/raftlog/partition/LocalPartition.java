@@ -45,7 +45,7 @@ public interface LocalPartition {
     CompletableFuture<AppendResult> advanceLogStart(long offset);
 
     /** Replicates an entry that changes nothing. Does nothing if this replica does not lead. */
-    default void nudge() {
+    default void appendNoOp() {
         // The log start offset never moves back, so this changes nothing.
         advanceLogStart(0);
     }

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * Retention and compaction of a replica's files. Each replica deletes and compacts by itself; the log start offset is
  * decided by the leader and replicated. Bytes that the Raft log may still read are never touched.
  *
- * <p>Thread-safe, but only one thread at a time may call {@link #keep}, and only one {@link #compact}.
+ * <p>Thread-safe, but only one thread at a time may call {@link #applyRetention}, and only one {@link #compact}.
  */
 public final class LogMaintainer {
     /**
@@ -75,7 +75,7 @@ public final class LogMaintainer {
     }
 
     /** Sets the policy. Before the first call nothing is deleted or compacted. */
-    public void follow(LogPolicy newPolicy) {
+    public void setPolicy(LogPolicy newPolicy) {
         if (!newPolicy.equals(policy)) {
             policy = newPolicy;
             log().segmentBytes(newPolicy.segmentBytes());
@@ -100,7 +100,7 @@ public final class LogMaintainer {
      * Seals the active segment if it is due, advances the log start offset if this replica leads, and deletes segments
      * below it.
      */
-    public void keep(long nowMs) throws IOException {
+    public void applyRetention(long nowMs) throws IOException {
         LogPolicy now = policy;
         if (now == null) {
             return;
@@ -126,7 +126,7 @@ public final class LogMaintainer {
      *
      * @param nowNanos {@link System#nanoTime}
      */
-    public void forgetProducers(long nowNanos, Duration silence) {
+    public void expireProducers(long nowNanos, Duration silence) {
         silent.look(nowNanos, silence);
     }
 

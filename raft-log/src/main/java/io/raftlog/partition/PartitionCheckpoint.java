@@ -61,7 +61,7 @@ public record PartitionCheckpoint(
         producers = List.copyOf(producers);
         if (applied.index() < 0 || logStartOffset < 0 || logStartOffset > nextOffset) {
             throw new IllegalArgumentException(
-                    "checkpoint at entry " + applied + " of a log from offset " + logStartOffset + " to " + nextOffset);
+                    "checkpoint at " + applied + " of a log from offset " + logStartOffset + " to " + nextOffset);
         }
     }
 }

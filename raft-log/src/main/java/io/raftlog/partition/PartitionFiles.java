@@ -1,14 +1,21 @@
 package io.raftlog.partition;
 
+import io.raftlog.log.BatchMissingException;
+import io.raftlog.log.OffsetDeletedException;
 import io.raftlog.log.PartitionLog;
+import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.raft.DamagedEntryException;
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.ReplicaFiles;
+import io.raftlog.record.CorruptBatchException;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatches;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Iterator;
 import java.util.Optional;
 
 /**
@@ -29,7 +36,7 @@ final class PartitionFiles implements ReplicaFiles {
     }
 
     @Override
-    public Optional<String> problemWith(EntryId entry, ByteBuffer command, Depth depth) {
+    public Optional<String> problemWith(EntryPosition entry, ByteBuffer command, Depth depth) {
         PartitionLogCommand decoded;
         try {
             decoded = PartitionLogCommandCodec.decode(command);
@@ -50,18 +57,48 @@ final class PartitionFiles implements ReplicaFiles {
         }
         return switch (depth) {
             case EXTENT -> Optional.empty();
-            case CONTENT -> differenceTo(append);
+            case CONTENT -> compare(append);
         };
     }
 
-    private Optional<String> differenceTo(AppendBatches append) {
+    private Optional<String> compare(AppendBatches append) {
         try {
-            EntryBytes.read(log, append);
+            readEntry(log, append);
             return Optional.empty();
         } catch (DamagedEntryException e) {
             return Optional.of(String.valueOf(e.getMessage()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /**
+     * Reads the batches and checks each against the command.
+     *
+     * @throws DamagedEntryException if the log does not contain them, or has other batches at their offsets
+     */
+    static ByteBuffer readEntry(PartitionLog log, AppendBatches append) throws IOException {
+        try {
+            ByteBuffer bytes = log.readExactly(append.baseOffset(), append.sizeBytes());
+            Iterator<RecordBatch> found = RecordBatches.in(bytes).iterator();
+            long offset = append.baseOffset();
+            for (BatchMeta expected : append.batches()) {
+                if (!found.hasNext() || !matches(expected, offset, found.next())) {
+                    throw new DamagedEntryException("the batch at offset " + offset + " of " + log.directory() + " does not match its Raft entry");
+                }
+                offset += expected.count();
+            }
+            return bytes;
+        } catch (OffsetDeletedException | BatchMissingException | CorruptLogException | CorruptBatchException e) {
+            throw new DamagedEntryException(e);
+        }
+    }
+
+    private static boolean matches(BatchMeta expected, long offset, RecordBatch found) {
+        return found.baseOffset() == offset
+                && found.sizeInBytes() == expected.sizeBytes()
+                && found.offsets() == expected.count()
+                && found.crc() == expected.crc()
+                && found.crcMatches();
     }
 }

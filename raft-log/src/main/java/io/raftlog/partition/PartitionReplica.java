@@ -3,7 +3,10 @@ package io.raftlog.partition;
 import io.raftlog.common.Futures;
 import io.raftlog.log.CommittedBatches;
 import io.raftlog.log.LogSettings;
+import io.raftlog.log.PartitionLog;
+import io.raftlog.log.PinnedLog;
 import io.raftlog.log.disk.Disk;
+import io.raftlog.log.disk.IoThrottle;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
@@ -48,7 +51,7 @@ public final class PartitionReplica implements LocalPartition {
      *
      * @param executor runs the downloads, which block: its number of threads limits how many run at a time
      */
-    public record Seeds(SeedSource source, SeedSpace room, Executor executor) {}
+    public record Seeds(SeedSource source, SeedSpace space, Executor executor) {}
 
     /** Told what a replica does, by the thread that does it: it must return at once. */
     public interface Observer {
@@ -91,13 +94,16 @@ public final class PartitionReplica implements LocalPartition {
     private final PartitionId id;
     private final PartitionStateMachine machine;
     private final LogMaintainer maintainer;
-    private final ReplicaVerifier verifier;
+    
+
+/** The log that {@link #verify} read last. */
+    private volatile @Nullable PartitionLog verified;
 
     private PartitionReplica(PartitionId id, PartitionStateMachine machine) {
         this.id = id;
         this.machine = machine;
         this.maintainer = new LogMaintainer(id, machine, this::advanceLogStart, machine::firstReplicatedOffset);
-        this.verifier = new ReplicaVerifier(machine);
+        
     }
 
     /**
@@ -147,10 +153,7 @@ public final class PartitionReplica implements LocalPartition {
         return maintainer;
     }
 
-    /** The search for damage in this replica's files. */
-    public ReplicaVerifier verifier() {
-        return verifier;
-    }
+    
 
     @Override
     public PartitionId id() {
@@ -385,17 +388,17 @@ public final class PartitionReplica implements LocalPartition {
 
     @Override
     public Optional<EpochEnd> endOf(int epoch, int leaderEpoch) {
-        return machine.endOf(epoch, leaderEpoch);
+        return machine.applied().endOf(epoch, leaderEpoch);
     }
 
     @Override
     public int epochAt(long offset, int leaderEpoch) {
-        return machine.epochAt(offset, leaderEpoch);
+        return machine.applied().epochAt(offset, leaderEpoch);
     }
 
     @Override
     public List<PartitionCheckpoint.Producer> producers() {
-        return machine.producers();
+        return machine.applied().producers();
     }
 
     @Override
@@ -425,5 +428,35 @@ public final class PartitionReplica implements LocalPartition {
         } catch (IllegalStateException closed) {
             return Optional.empty();
         }
+    }
+
+    /**
+     * Reads all committed batches and checks each against its CRC.
+     *
+     * @param pace asked before each batch is read, and may delay it; this returns once it says stop
+     * @throws io.raftlog.log.disk.CorruptLogException if a batch is damaged
+     */
+    public void verify(IoThrottle pace) throws IOException {
+        PartitionLog log = machine.log();
+        verified = log;
+        try (PinnedLog committed = log.pin(Math.min(machine.highWatermark().offset(), log.endOffset()))) {
+            committed.verify(pace);
+        }
+    }
+
+    /**
+     * Whether the current files have not been verified yet; a seed may have replaced them since the last {@link
+     * #verify}.
+     */
+    public boolean hasUnverifiedFiles() {
+        return machine.log() != verified;
+    }
+
+    /**
+     * Damage that was found while reading an entry for a follower. The entry is not sent, so that follower gets nothing
+     * more from this replica. Empty if no damage was found.
+     */
+    public Optional<String> damage() {
+        return machine.damage();
     }
 }

@@ -16,12 +16,14 @@ import io.raftlog.raft.RaftGroupHandle;
 import io.raftlog.raft.ReplicaFiles;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,8 +44,13 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     private final HighWatermark lastStableOffset;
     private final @Nullable ReplicaSeed seed;
     private final RaftLogHolds seedHolds = new RaftLogHolds(System::nanoTime);
-    private final ReplaceableFiles files;
     private final LeaderTerms terms;
+
+    /** The write lock is held while a seed replaces {@link #files}; see {@link #withFiles}. */
+    private final ReentrantReadWriteLock filesLock = new ReentrantReadWriteLock();
+
+    /** Readers of committed records need no lock: the old and the new files have the same records. */
+    private volatile OpenFiles files;
     /** Last Raft entry included in the installed seed; -1 if none was installed. */
     private volatile long seededThrough = -1;
 
@@ -63,12 +70,12 @@ final class PartitionStateMachine implements LogBackedStateMachine {
             Executor executor,
             @Nullable ReplicaSeed seed) {
         this.id = id;
-        this.files = new ReplaceableFiles(files);
+        this.files = files;
         this.seed = seed;
         // Everything in a checkpoint is committed.
         this.highWatermark = new HighWatermark(executor, files.applied().nextOffset());
         this.lastStableOffset = new HighWatermark(executor, files.applied().lastStableOffset());
-        this.terms = new LeaderTerms(id, this.files, this::wakeReaders, limits, executor, this::group);
+        this.terms = new LeaderTerms(id, () -> this.files, this::wakeReaders, limits, executor, this::group);
     }
 
     /** @param leading called by the apply thread whenever this replica has become the leader */
@@ -77,7 +84,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     PartitionLog log() {
-        return files.now().log();
+        return files.log();
     }
 
     HighWatermark highWatermark() {
@@ -94,38 +101,10 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         lastStableOffset.wakeAll();
     }
 
-    long logStartOffset() {
-        return files.now().applied().logStartOffset();
-    }
+    /** The applied state. A seed replaces it, so callers must not keep the result. */
+    AppliedCommands applied() { return files.applied(); }
 
-    /** Offset after the last applied record. */
-    long appliedOffset() {
-        return files.now().applied().nextOffset();
-    }
-
-    Optional<EpochEnd> endOf(int epoch, int leaderEpoch) {
-        return files.now().applied().endOf(epoch, leaderEpoch);
-    }
-
-    int epochAt(long offset, int leaderEpoch) {
-        return files.now().applied().epochAt(offset, leaderEpoch);
-    }
-
-    List<PartitionCheckpoint.Producer> producers() {
-        return files.now().applied().producers();
-    }
-
-    int rememberedProducers() {
-        return files.now().applied().rememberedProducers();
-    }
-
-    boolean remembersProducersBelow(long offset) {
-        return files.now().applied().remembersProducersBelow(offset);
-    }
-
-    PartitionState stateCopy() {
-        return files.now().applied().stateCopy();
-    }
+    long logStartOffset() { return applied().logStartOffset(); }
 
     /**
      * Base offset of the oldest entry that the Raft log may still hold; bytes from there on may be read for followers.
@@ -164,12 +143,12 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     @Override
-    public int longestCommandBytes() {
+    public int maxCommandBytes() {
         return PartitionLogCommandCodec.MAX_COMMAND_BYTES;
     }
 
     @Override
-    public int longestDataBytes() {
+    public int maxDataBytes() {
         return RecordBatch.MAX_BYTES;
     }
 
@@ -184,7 +163,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         // The second condition keeps out an append that was proposed after one that failed.
         return decoded.term() == term
                 && (!(decoded instanceof AppendBatches append)
-                        || append.baseOffset() == files.now().writes().endOffset());
+                        || append.baseOffset() == files.writes().endOffset());
     }
 
     /**
@@ -199,15 +178,15 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     @Override
     public void write(EntryPosition position, ByteBuffer command, List<ByteBuffer> data) {
         if (!(PartitionLogCommandCodec.decode(command) instanceof AppendBatches append)) {
-            throw new IllegalStateException("entry " + position + " has data but is no append");
+            throw new IllegalStateException(position + " has data but is not an append");
         }
         if (append.term() != position.term()) {
-            throw new IllegalStateException("entry " + position + " was decided in term " + append.term());
+            throw new IllegalStateException(position + " was decided in term " + append.term());
         }
-        files.use(now -> {
+        withFiles(current -> {
             // A truncation queued before a seed was installed must not truncate the seed.
             if (position.index() > seededThrough) {
-                now.writes().write(position.index(), append, data);
+                current.writes().write(position.index(), append, data);
             }
         });
     }
@@ -215,14 +194,14 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     @Override
     public long flush(long index) {
         var onDisk = new AtomicLong();
-        files.use(now -> onDisk.set(now.writes().flush(index)));
+        withFiles(current -> onDisk.set(current.writes().flush(index)));
         return onDisk.get();
     }
 
     @Override
     public List<ByteBuffer> read(EntryPosition position, ByteBuffer command) throws IOException {
         return PartitionLogCommandCodec.decode(command) instanceof AppendBatches append
-                ? List.of(EntryBytes.read(log(), append))
+                ? List.of(PartitionFiles.readEntry(log(), append))
                 : List.of();
     }
 
@@ -238,12 +217,12 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     @Override
     public void truncate(long index) {
-        files.use(now -> now.writes().truncate(index));
+        withFiles(current -> current.writes().truncate(index));
     }
 
     @Override
     public Optional<EntryPosition> restored() {
-        return files.now().applied().position();
+        return applied().position();
     }
 
     @Override
@@ -251,7 +230,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         PartitionLogCommand decoded;
         try {
             decoded = PartitionLogCommandCodec.decode(command);
-            files.use(now -> apply(position, decoded, now));
+            withFiles(current -> apply(position, decoded, current));
         } catch (IllegalArgumentException | IllegalStateException e) {
             throw new IllegalStateException("partition " + id + ": " + e.getMessage(), e);
         }
@@ -261,17 +240,17 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         return NO_REPLY;
     }
 
-    private void apply(EntryPosition position, PartitionLogCommand command, OpenFiles now) throws IOException {
-        AppliedCommands applied = now.applied();
+    private void apply(EntryPosition position, PartitionLogCommand command, OpenFiles current) throws IOException {
+        AppliedCommands applied = current.applied();
         if (!applied.apply(position, command)) {
             return;
         }
-        if (applied.nextOffset() > now.writes().endOffset()) {
+        if (applied.nextOffset() > current.writes().endOffset()) {
             // The entry itself is fine; only the files of this replica are damaged. The next start decides what to do
             // with them.
             throw new CorruptLogException(
-                    now.log().directory(),
-                    now.writes().endOffset(),
+                    current.log().directory(),
+                    current.writes().endOffset(),
                     "the partition log ends, but " + position + " reaches to offset " + applied.nextOffset()
                             + ": acknowledged bytes are missing");
         }
@@ -281,12 +260,12 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     @Override
     public void passed(EntryPosition position) {
-        files.use(now -> now.applied().pass(position));
+        withFiles(current -> current.applied().pass(position));
     }
 
     @Override
     public Optional<Checkpoint> checkpoint() {
-        return files.checkpoint(() -> group().clusterLevel());
+        OpenFiles current = files; return current.applied().checkpoint().map(state -> new PendingCheckpoint(current, state));
     }
 
     @Override
@@ -300,20 +279,20 @@ final class PartitionStateMachine implements LogBackedStateMachine {
      * @param atLeastIndex the Raft entry that it must include
      */
     SeedOffer offerSeed(long atLeastIndex) throws IOException {
-        OpenFiles now = files.now();
-        EntryPosition reached = now.applied()
+        OpenFiles current = files;
+        EntryPosition reached = current.applied()
                 .position()
                 .filter(position -> position.index() >= atLeastIndex)
                 .orElseThrow(() -> new SeedUnavailableException(
                         "this replica of partition " + id + " has not applied Raft entry " + atLeastIndex + " yet"));
         // Before the state is copied, so that no entry after it is purged in between.
         RaftLogHolds.Hold hold = seedHolds.hold(reached.index());
-        PartitionCheckpoint state = now.applied().checkpoint().orElseThrow();
+        PartitionCheckpoint state = current.applied().checkpoint().orElseThrow();
         return new SeedOffer(
                 state.applied(),
                 state.nextOffset(),
                 CheckpointFile.bytesOf(state, group().clusterLevel()),
-                now.log().pin(state.nextOffset()),
+                current.log().pin(state.nextOffset()),
                 hold);
     }
 
@@ -327,21 +306,18 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         if (seed == null) {
             throw new IllegalStateException("partition " + id + " has no seed");
         }
-        files.replace(replaced -> {
-            replaced.log().close();
-            OpenFiles installed = seed.install(replaced.applied().nextOffset());
-            seededThrough = installed.applied().position().orElseThrow().index();
-            damage = null;
-            highWatermark.advance(installed.applied().nextOffset());
-            lastStableOffset.advance(installed.applied().lastStableOffset());
-            return installed;
-        });
+        filesLock.writeLock().lock(); try { files.log().close();
+  OpenFiles installed = seed.install(files.applied().nextOffset());
+  seededThrough = installed.applied().position().orElseThrow().index(); damage = null;
+  highWatermark.advance(installed.applied().nextOffset());
+  lastStableOffset.advance(installed.applied().lastStableOffset());
+  files = installed; } catch (IOException e) { throw new UncheckedIOException(e); } finally { filesLock.writeLock().unlock(); }
         LOG.info("partition {} was seeded from another node up to offset {}", id, highWatermark.offset());
     }
 
     @Override
     public boolean restoredFromSeed() {
-        return files.now().seeded();
+        return files.seeded();
     }
 
     @Override
@@ -351,7 +327,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     private long firstOffsetOf(Iterator<ByteBuffer> commands) {
         // Read first: entries that are appended to the Raft log from now on have this base offset or a higher one.
-        long end = files.now().applied().nextOffset();
+        long end = applied().nextOffset();
         while (commands.hasNext()) {
             if (PartitionLogCommandCodec.decode(commands.next()) instanceof AppendBatches append) {
                 return Math.min(end, append.baseOffset());
@@ -399,6 +375,48 @@ final class PartitionStateMachine implements LogBackedStateMachine {
             log().close();
         } catch (IOException e) {
             LOG.warn("closing the log of partition {}", id, e);
+        }
+    }
+
+    private interface FilesAction { void run(OpenFiles current) throws IOException; }
+
+    /** Runs an action that writes the files or needs them unchanged. No seed is installed meanwhile. */
+    private void withFiles(FilesAction action) { filesLock.readLock().lock(); try { action.run(files); } catch (IOException e) { throw new UncheckedIOException(e); } finally { filesLock.readLock().unlock(); } }
+
+    /** The write order is segments, indexes, checkpoint, because the checkpoint relies on the other two. */
+    private final class PendingCheckpoint implements Checkpoint {
+        private final OpenFiles source;
+        private final PartitionCheckpoint state;
+        
+
+        PendingCheckpoint(OpenFiles source, PartitionCheckpoint state) {
+            this.source = source;
+            this.state = state;
+            
+        }
+
+        @Override
+        public EntryPosition applied() {
+            return state.applied();
+        }
+
+        @Override
+        public void write() {
+            withFiles(this::write);
+        }
+
+        private void write(OpenFiles current) throws IOException {
+            if (!current.equals(source)) {
+                throw new IOException("a seed replaced the files after the checkpoint was taken");
+            }
+            PartitionLog log = current.log();
+            // Ratis commits on this node only what it has forced here, and forces an entry's data before its header.
+            if (log.durableEndOffset() < state.nextOffset()) {
+                throw new IllegalStateException("applied records up to offset " + state.nextOffset()
+                        + ", but only those up to " + log.durableEndOffset() + " are on disk");
+            }
+            log.saveIndexesBelow(state.nextOffset());
+            current.checkpointFile().write(state, group().clusterLevel());
         }
     }
 }

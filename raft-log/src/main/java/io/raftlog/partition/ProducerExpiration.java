@@ -43,14 +43,14 @@ final class ProducerExpiration {
         if (notes == null) {
             notes = new LogEndHistory(silence, min(silence, CROWDED).dividedBy(NOTES_IN_THE_SHORTEST));
         }
-        notes.note(nowNanos, machine.appliedOffset());
+        notes.note(nowNanos, machine.applied().nextOffset());
         PartitionLeader leader = machine.leader();
         if (leader == null) {
             return;
         }
-        notes.silentBelow(nowNanos, enough(silence, machine.rememberedProducers()))
+        notes.silentBelow(nowNanos, enough(silence, machine.applied().rememberedProducers()))
                 .ifPresent(offset -> {
-                    if (machine.remembersProducersBelow(offset)) {
+                    if (machine.applied().remembersProducersBelow(offset)) {
                         forget(leader, new ForgetProducers(leader.term(), offset));
                     }
                 });

@@ -33,7 +33,7 @@ final class ReplicaSeed implements Closeable {
         this.directory = directory;
         this.settings = settings;
         this.seeding =
-                new ReplicaSeeding(id.asUuid(), directory, seeds.source(), seeds.room(), seeds.executor(), this::check);
+                new ReplicaSeeding(id.asUuid(), directory, seeds.source(), seeds.space(), seeds.executor(), this::check);
     }
 
     /** See {@link ReplicaSeeding#ready}. */
@@ -72,7 +72,7 @@ final class ReplicaSeed implements Closeable {
             throw new CorruptLogException(
                     received.resolve(CheckpointFile.NAME),
                     0,
-                    "ends with entry " + checkpoint.applied() + " and offset " + checkpoint.nextOffset()
+                    "ends with " + checkpoint.applied() + " and offset " + checkpoint.nextOffset()
                             + ", unlike the manifest, " + manifest.position() + " and " + manifest.endOffset());
         }
         try (PartitionLog log = PartitionLog.open(received, settings, disk, checkpoint.extent())) {

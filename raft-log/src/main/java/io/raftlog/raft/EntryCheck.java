@@ -9,5 +9,5 @@ public interface EntryCheck {
     EntryCheck NOTHING = (entry, command) -> Optional.empty();
 
     /** What is wrong with the entry; empty if nothing is. */
-    Optional<String> problemWith(EntryId entry, ByteBuffer command);
+    Optional<String> problemWith(EntryPosition entry, ByteBuffer command);
 }

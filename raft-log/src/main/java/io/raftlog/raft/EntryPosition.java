@@ -1,8 +1,20 @@
 package io.raftlog.raft;
 
 /**
- * Term and index of an entry in a Raft log.
+ * Identifies an entry of a Raft log: two entries of a group with the same term and index are the same (Raft §5.3).
  *
  * <p>Immutable.
  */
-public record EntryPosition(long term, long index) {}
+public record EntryPosition(long term, long index) {
+    /** Before the first entry of any log. */
+    public static final EntryPosition NONE = new EntryPosition(0, -1);
+
+    public boolean isNone() {
+        return index < 0;
+    }
+
+    @Override
+    public String toString() {
+        return isNone() ? "no entry" : "entry " + index + " of term " + term;
+    }
+}

@@ -13,7 +13,7 @@ public final class InapplicableEntryException extends RuntimeException {
     private static final int MAX_CAUSES = 16;
 
     private InapplicableEntryException(EntryPosition position, RuntimeException cause) {
-        super("entry " + position.index() + " of term " + position.term() + " cannot be applied: " + cause, cause);
+        super(position + " cannot be applied: " + cause, cause);
     }
 
     /** Wraps the failure to apply an entry, unless the failure is about this replica's files: those can be repaired. */

@@ -13,7 +13,7 @@ import java.util.List;
  */
 public interface LogBackedStateMachine extends ReplicatedStateMachine {
     /** Largest data that is proposed with a command. An entry with it must fit into Ratis' message limit. */
-    int longestDataBytes();
+    int maxDataBytes();
 
     /**
      * Last check before a proposal of this node enters the Raft log; called under the log's lock.

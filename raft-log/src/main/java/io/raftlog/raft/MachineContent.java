@@ -8,7 +8,7 @@ package io.raftlog.raft;
  * @param seeded whether the state was received from another node and nothing was applied since: entries of the Raft log
  *     up to there may be older, or conflict with it
  */
-public record MachineContent(EntryId last, boolean seeded) {
+public record MachineContent(EntryPosition last, boolean seeded) {
     /** The state machine has nothing; the Raft log must have all entries. */
-    public static final MachineContent NOTHING = new MachineContent(EntryId.NONE, false);
+    public static final MachineContent NOTHING = new MachineContent(EntryPosition.NONE, false);
 }

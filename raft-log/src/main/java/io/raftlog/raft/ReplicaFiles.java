@@ -27,7 +27,7 @@ public interface ReplicaFiles {
      *
      * @return what is wrong; empty if nothing is
      */
-    default Optional<String> problemWith(EntryId entry, ByteBuffer command, Depth depth) {
+    default Optional<String> problemWith(EntryPosition entry, ByteBuffer command, Depth depth) {
         return Optional.empty();
     }
 }

@@ -15,7 +15,7 @@ import java.util.Optional;
  */
 public interface ReplicatedStateMachine {
     /** Longest command that is proposed. Each group allocates a buffer of this size. */
-    default int longestCommandBytes() {
+    default int maxCommandBytes() {
         return RaftGroupHandle.MAX_COMMAND_BYTES;
     }
 
@@ -109,7 +109,7 @@ public interface ReplicatedStateMachine {
     }
 
     /**
-     * The state as bytes, for a replica that asks for it with {@link RaftHost#askState}. It is kept in memory while it
+     * The state as bytes, for a replica that asks for it with {@link RaftHost#fetchState}. It is kept in memory while it
      * is sent and must not exceed 1 GiB. Empty if the state is too large for that.
      */
     default Optional<ByteBuffer> stateBytes() {

@@ -18,7 +18,7 @@ class ThrottleTest {
     void severalThreadsTogetherStayBelowTheRate() {
         long begin = now;
         for (int i = 0; i < 1_000; i++) {
-            now += throttle.take(3_000);
+            now += throttle.reserve(3_000);
         }
 
         assertThat((double) (now - begin)).isCloseTo(3e9, within(6e7));
@@ -26,12 +26,12 @@ class ThrottleTest {
 
     @Test
     void unusedRateIsNotSavedForLong() {
-        throttle.take(1_000);
+        throttle.reserve(1_000);
         now += Duration.ofHours(1).toNanos();
         long begin = now;
 
         for (int i = 0; i < 1_000; i++) {
-            now += throttle.take(1_000);
+            now += throttle.reserve(1_000);
         }
 
         assertThat((double) (now - begin)).isCloseTo(1e9, within(6e7));
@@ -39,9 +39,9 @@ class ThrottleTest {
 
     @Test
     void aWaitingThreadCanBeInterrupted() throws Exception {
-        throttle.take(1L << 40);
+        throttle.reserve(1L << 40);
         var allowed = new CompletableFuture<Boolean>();
-        Thread waiting = DaemonThreads.start("waiting", () -> allowed.complete(throttle.allows(1)));
+        Thread waiting = DaemonThreads.start("waiting", () -> allowed.complete(throttle.acquire(1)));
         await().until(() -> waiting.getState() == Thread.State.TIMED_WAITING);
 
         waiting.interrupt();

@@ -170,7 +170,7 @@ class CheckpointCrashProperties {
             }
             assertThat(machine.checkpoint().map(taken -> taken.applied().index()))
                     .isEqualTo(model.position().map(EntryPosition::index));
-            assertThat(machine.stateCopy()).isEqualTo(model.stateCopy());
+            assertThat(machine.applied().stateCopy()).isEqualTo(model.stateCopy());
             for (var held : raftLog.entrySet()) {
                 Entry entry = held.getValue();
                 if (entry.command() instanceof AppendBatches append) {

@@ -27,15 +27,14 @@ class LeaderTermsTest {
 
     private final HeldRaftGroup group = new HeldRaftGroup();
     private final HighWatermark highWatermark = new HighWatermark(Runnable::run, 0);
-    private ReplaceableFiles files;
+    private OpenFiles files;
     private LeaderTerms terms;
 
     @BeforeEach
     void open() throws IOException {
-        files = new ReplaceableFiles(OpenFiles.open(directory, new LogSettings(1 << 20, 4096), new LocalDisk()));
+        files = OpenFiles.open(directory, new LogSettings(1 << 20, 4096), new LocalDisk());
         terms = new LeaderTerms(
-                new PartitionId(PartitionId.toTopicId(UUID.randomUUID()), 0),
-                files,
+                new PartitionId(PartitionId.toTopicId(UUID.randomUUID()), 0), () -> files,
                 highWatermark::wakeAll,
                 new PartitionLeader.Limits(1 << 20, 2, Integer.MAX_VALUE),
                 Runnable::run,
@@ -45,7 +44,7 @@ class LeaderTermsTest {
     @AfterEach
     void close() throws IOException {
         terms.end();
-        files.now().log().close();
+        files.log().close();
     }
 
     @Test

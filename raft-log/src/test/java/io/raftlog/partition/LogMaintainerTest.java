@@ -70,34 +70,34 @@ class LogMaintainerTest {
 
     @Test
     void segmentsBelowTheLogStartAreDeletedOnceTheRaftLogIsPurged() throws IOException {
-        maintainer.follow(keeping(new RetentionPolicy(SECOND, -1)));
+        maintainer.setPolicy(keeping(new RetentionPolicy(SECOND, -1)));
         append("a", 1_000);
         log.roll();
         append("b", 5_000);
         replicatedFrom = 0;
 
-        maintainer.keep(5_500);
+        maintainer.applyRetention(5_500);
 
         assertThat(advancedTo).isEqualTo(1);
         assertThat(machine.logStartOffset()).isEqualTo(1);
         assertThat(log.startOffset()).isZero();
         replicatedFrom = 2;
-        maintainer.keep(5_500);
+        maintainer.applyRetention(5_500);
         assertThat(log.startOffset()).isEqualTo(1);
     }
 
     @Test
     void aFollowerOnlyDeletesSegmentsBelowTheLogStart() throws IOException {
-        maintainer.follow(keeping(new RetentionPolicy(SECOND, -1)));
+        maintainer.setPolicy(keeping(new RetentionPolicy(SECOND, -1)));
         append("a", 1_000);
         log.roll();
         append("b", 1_000);
         machine.leaderLost();
 
-        maintainer.keep(9_000);
+        maintainer.applyRetention(9_000);
         assertThat(advancedTo).isEqualTo(-1);
         apply(new AdvanceLogStart(TERM, 1));
-        maintainer.keep(9_000);
+        maintainer.applyRetention(9_000);
 
         assertThat(log.startOffset()).isEqualTo(1);
     }
@@ -113,9 +113,9 @@ class LogMaintainerTest {
         append("b", 1_000);
         log.flush();
         machine.checkpoint().orElseThrow().write();
-        maintainer.follow(keeping(new RetentionPolicy(SECOND, -1)));
+        maintainer.setPolicy(keeping(new RetentionPolicy(SECOND, -1)));
         apply(new AdvanceLogStart(TERM, 1));
-        maintainer.keep(1_000);
+        maintainer.applyRetention(1_000);
         assertThat(log.startOffset()).isEqualTo(1);
 
         PartitionLog after = OpenFiles.open(directory, new LogSettings(1 << 20, 4096), new LocalDisk())
@@ -127,11 +127,11 @@ class LogMaintainerTest {
 
     @Test
     void whenEverythingIsOldNothingIsLeft() throws IOException {
-        maintainer.follow(keeping(new RetentionPolicy(SECOND, -1)));
+        maintainer.setPolicy(keeping(new RetentionPolicy(SECOND, -1)));
         append("a", 1_000);
         append("b", 1_000);
 
-        maintainer.keep(9_000);
+        maintainer.applyRetention(9_000);
 
         assertThat(machine.logStartOffset()).isEqualTo(2);
         assertThat(log.startOffset()).isEqualTo(2);
@@ -142,12 +142,12 @@ class LogMaintainerTest {
 
     @Test
     void aSegmentIsSealedWhenItsFirstRecordIsOld() throws IOException {
-        maintainer.follow(new LogPolicy(1 << 20, SECOND, Optional.empty(), Optional.empty()));
+        maintainer.setPolicy(new LogPolicy(1 << 20, SECOND, Optional.empty(), Optional.empty()));
         append("a", 1_000);
 
-        maintainer.keep(2_000);
+        maintainer.applyRetention(2_000);
         assertThat(log.segments()).hasSize(1);
-        maintainer.keep(2_001);
+        maintainer.applyRetention(2_001);
 
         assertThat(log.segments()).extracting(SegmentInfo::active).containsExactly(false, true);
     }
@@ -155,7 +155,7 @@ class LogMaintainerTest {
     @Test
     void newSegmentsHaveTheSizeThatTheTopicAsksFor() throws IOException {
         append("a", 1_000);
-        maintainer.follow(new LogPolicy(10, SECOND, Optional.empty(), Optional.empty()));
+        maintainer.setPolicy(new LogPolicy(10, SECOND, Optional.empty(), Optional.empty()));
         append("b", 1_000);
         append("c", 1_000);
 
@@ -166,7 +166,7 @@ class LogMaintainerTest {
     void withoutAPolicyNothingIsDeletedOrCompacted() throws IOException {
         append("a", 1_000);
 
-        maintainer.keep(Long.MAX_VALUE);
+        maintainer.applyRetention(Long.MAX_VALUE);
 
         assertThat(advancedTo).isEqualTo(-1);
         assertThat(maintainer.compactionWork(Long.MAX_VALUE)).isEmpty();
@@ -174,7 +174,7 @@ class LogMaintainerTest {
 
     @Test
     void compactionStaysBelowWhatTheRaftLogMayRead() throws IOException {
-        maintainer.follow(new LogPolicy(1 << 20, Long.MAX_VALUE, Optional.empty(), COMPACTED));
+        maintainer.setPolicy(new LogPolicy(1 << 20, Long.MAX_VALUE, Optional.empty(), COMPACTED));
         append("a", 1_000);
         append("a", 1_000);
         log.roll();
@@ -194,7 +194,7 @@ class LogMaintainerTest {
 
     @Test
     void requestedCompactionIsDueAtOnceUntilItIsDone() throws IOException {
-        maintainer.follow(new LogPolicy(
+        maintainer.setPolicy(new LogPolicy(
                 1 << 20,
                 Long.MAX_VALUE,
                 Optional.empty(),
@@ -219,22 +219,22 @@ class LogMaintainerTest {
 
     @Test
     void retentionStopsAtAnOpenTransaction() throws IOException {
-        maintainer.follow(keeping(new RetentionPolicy(SECOND, -1)));
+        maintainer.setPolicy(keeping(new RetentionPolicy(SECOND, -1)));
         append("a", 1_000);
         log.roll();
         appendInTransaction("b");
 
-        maintainer.keep(9_000);
+        maintainer.applyRetention(9_000);
         assertThat(machine.logStartOffset()).isEqualTo(1);
         abort();
-        maintainer.keep(9_000);
+        maintainer.applyRetention(9_000);
 
         assertThat(machine.logStartOffset()).isEqualTo(3);
     }
 
     @Test
     void recordsOfAnOpenTransactionReplaceNoCommittedOnes() throws IOException {
-        maintainer.follow(new LogPolicy(1 << 20, Long.MAX_VALUE, Optional.empty(), COMPACTED));
+        maintainer.setPolicy(new LogPolicy(1 << 20, Long.MAX_VALUE, Optional.empty(), COMPACTED));
         append("a", 1_000);
         log.roll();
         appendInTransaction("a");

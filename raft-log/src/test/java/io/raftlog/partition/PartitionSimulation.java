@@ -200,7 +200,7 @@ final class PartitionSimulation {
     }
 
     private void look(SimulatedReplica node) {
-        node.replica().maintainer().forgetProducers(now, silence.duration());
+        node.replica().maintainer().expireProducers(now, silence.duration());
     }
 
     private void send() {
@@ -316,9 +316,9 @@ final class PartitionSimulation {
         Map<Long, String> log = contentOf(first);
         for (SimulatedReplica node : group.nodes()) {
             assertThat(contentOf(node)).as("node %d, and node 1", node.id).isEqualTo(log);
-            assertThat(node.machine().stateCopy())
+            assertThat(node.machine().applied().stateCopy())
                     .as("state of node %d, and of node 1", node.id)
-                    .isEqualTo(first.machine().stateCopy());
+                    .isEqualTo(first.machine().applied().stateCopy());
         }
         assertThat(log.keySet()).as("no gaps").hasSize((int)
                 first.machine().highWatermark().offset());

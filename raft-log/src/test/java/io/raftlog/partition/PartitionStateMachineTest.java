@@ -142,7 +142,7 @@ class PartitionStateMachineTest {
         assertThatThrownBy(() ->
                         machine.read(new EntryPosition(TERM, 0), PartitionLogCommandCodec.encode(entry.command(), 1)))
                 .isInstanceOf(DamagedEntryException.class)
-                .hasMessageContaining("another batch than the Raft log speaks of stands at offset 0");
+                .hasMessageContainingAll("the batch at offset 0", "does not match its Raft entry");
     }
 
     private static void flipLastBit(Path file) throws IOException {

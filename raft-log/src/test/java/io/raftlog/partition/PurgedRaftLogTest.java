@@ -120,12 +120,12 @@ class PurgedRaftLogTest {
         cluster.start(away);
 
         await().atMost(ReplicaCluster.DEADLINE)
-                .until(() -> cluster.replica(leader).verifier().damage().isPresent());
+                .until(() -> cluster.replica(leader).damage().isPresent());
         assertThat(cluster.replica(away).status().orElseThrow().highWatermark()).isLessThan(appended);
         cluster.stop(leader);
         await().atMost(ReplicaCluster.DEADLINE)
                 .until(() -> cluster.replica(away).status().orElseThrow().highWatermark() == appended);
-        cluster.replica(away).verifier().verify(bytes -> true);
+        cluster.replica(away).verify(bytes -> true);
     }
 
     private static void flipLastBit(Path file) throws IOException {
@@ -239,7 +239,7 @@ class PurgedRaftLogTest {
         for (int node = 1; node <= 3; node++) {
             cluster.replica(node)
                     .maintainer()
-                    .follow(new LogPolicy(1 << 20, Long.MAX_VALUE, Optional.empty(), Optional.of(compaction)));
+                    .setPolicy(new LogPolicy(1 << 20, Long.MAX_VALUE, Optional.empty(), Optional.of(compaction)));
         }
         appendMany(10);
         cluster.awaitAllAt(appended);

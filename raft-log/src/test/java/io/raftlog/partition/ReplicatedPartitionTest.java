@@ -184,8 +184,8 @@ class ReplicatedPartitionTest {
         await().atMost(ReplicaCluster.DEADLINE).untilAsserted(() -> {
             for (int node = 1; node <= 3; node++) {
                 var machine = (PartitionStateMachine) cluster.replica(node).machine();
-                assertThat(machine.remembersProducersBelow(1)).isFalse();
-                assertThat(machine.remembersProducersBelow(2)).isTrue();
+                assertThat(machine.applied().remembersProducersBelow(1)).isFalse();
+                assertThat(machine.applied().remembersProducersBelow(2)).isTrue();
             }
         });
         await().atMost(ReplicaCluster.DEADLINE)
@@ -197,7 +197,7 @@ class ReplicatedPartitionTest {
     private void look(long second, Duration silence) {
         cluster.awaitLeader();
         for (int node = 1; node <= 3; node++) {
-            cluster.replica(node).maintainer().forgetProducers(TimeUnit.SECONDS.toNanos(second), silence);
+            cluster.replica(node).maintainer().expireProducers(TimeUnit.SECONDS.toNanos(second), silence);
         }
     }
 

@@ -188,7 +188,7 @@ class SeededReplicaTest {
         cluster.start(away);
         cluster.awaitAllAt(appended);
 
-        cluster.replica(away).verifier().verify(bytes -> true);
+        cluster.replica(away).verify(bytes -> true);
     }
 
     @Test
@@ -198,16 +198,16 @@ class SeededReplicaTest {
         cluster.start(away);
         await().atMost(ReplicaCluster.DEADLINE).until(cluster.seeds::held);
         PartitionReplica replica = cluster.replica(away);
-        assertThat(replica.verifier().hasUnverifiedFiles()).isTrue();
-        replica.verifier().verify(bytes -> true);
-        assertThat(replica.verifier().hasUnverifiedFiles()).isFalse();
+        assertThat(replica.hasUnverifiedFiles()).isTrue();
+        replica.verify(bytes -> true);
+        assertThat(replica.hasUnverifiedFiles()).isFalse();
 
         cluster.seeds.letAllPass();
         cluster.awaitAllAt(appended);
 
-        assertThat(replica.verifier().hasUnverifiedFiles()).isTrue();
-        replica.verifier().verify(bytes -> true);
-        assertThat(replica.verifier().hasUnverifiedFiles()).isFalse();
+        assertThat(replica.hasUnverifiedFiles()).isTrue();
+        replica.verify(bytes -> true);
+        assertThat(replica.hasUnverifiedFiles()).isFalse();
     }
 
     @Test
@@ -337,7 +337,7 @@ class SeededReplicaTest {
 
     /** The state on which it would decide as leader. */
     private PartitionState stateOf(int node) {
-        return ((PartitionStateMachine) cluster.replica(node).machine()).stateCopy();
+        return ((PartitionStateMachine) cluster.replica(node).machine()).applied().stateCopy();
     }
 
     private void assertAllEqualOnDisk() {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.format.Format;
 import io.raftlog.log.disk.ForgetfulDisk;
 import io.raftlog.model.PartitionId;
-import io.raftlog.raft.EntryId;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.ProposalRejectedException;
 import io.raftlog.raft.RaftGroupHandle;
@@ -144,7 +143,7 @@ final class SimulatedReplica implements RaftGroupHandle {
             Entry entry = durable.get(index);
             var problem = entry.command == null
                     ? Optional.empty()
-                    : files.problemWith(new EntryId(entry.term, index), entry.command.duplicate(), Depth.CONTENT);
+                    : files.problemWith(new EntryPosition(entry.term, index), entry.command.duplicate(), Depth.CONTENT);
             if (problem.isPresent()) {
                 assertThat(index)
                         .as("entry of node %d that was forced: %s", id, problem)
@@ -269,9 +268,9 @@ final class SimulatedReplica implements RaftGroupHandle {
             }
             return true;
         }
-        int remembered = machine.rememberedProducers();
+        int remembered = machine.applied().rememberedProducers();
         ByteBuffer reply = machine.apply(position, entry.command.duplicate());
-        forgotten += Math.max(0, remembered - machine.rememberedProducers());
+        forgotten += Math.max(0, remembered - machine.applied().rememberedProducers());
         CompletableFuture<ByteBuffer> proposal = proposals.remove(entry);
         if (proposal != null) {
             proposal.complete(reply);

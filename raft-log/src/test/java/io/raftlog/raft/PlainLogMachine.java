@@ -6,7 +6,7 @@ import java.util.List;
 /** Accepts every entry, stores nothing, and returns each command as its reply. Tests override what they need. */
 public class PlainLogMachine implements LogBackedStateMachine {
     @Override
-    public int longestDataBytes() {
+    public int maxDataBytes() {
         return 0;
     }
 

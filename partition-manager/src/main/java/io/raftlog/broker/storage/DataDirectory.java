@@ -181,7 +181,7 @@ public final class DataDirectory implements AutoCloseable {
     void discard(PartitionId id) throws IOException {
         discard(partition(id));
         // Left if a copy was being received or installed.
-        for (Path beside : SeedInstallation.beside(partition(id))) {
+        for (Path beside : SeedInstallation.siblings(partition(id))) {
             discard(beside);
         }
     }

@@ -52,7 +52,7 @@ final class LogRetention {
         for (RegisteredTopic topic : image.topics().values()) {
             var policy = LogPolicies.of(topic, nodeDefaults);
             for (int partition = 0; partition < topic.partitions().size(); partition++) {
-                maintainers.apply(topic.partitionId(partition)).ifPresent(maintainer -> maintainer.follow(policy));
+                maintainers.apply(topic.partitionId(partition)).ifPresent(maintainer -> maintainer.setPolicy(policy));
             }
         }
     }
@@ -61,8 +61,8 @@ final class LogRetention {
     void pass(MetadataImage image) {
         long nowMs = clock.millis();
         each(image, maintainer -> {
-            maintainer.forgetProducers(System.nanoTime(), producerSilence);
-            maintainer.keep(nowMs);
+            maintainer.expireProducers(System.nanoTime(), producerSilence);
+            maintainer.applyRetention(nowMs);
         });
     }
 

@@ -71,10 +71,10 @@ final class ReplicaScrubber {
         verifiedAt.keySet().retainAll(open);
         damaged.retainAll(open);
         // The damage is gone with the replaced files.
-        damaged.removeIf(replica -> replica.verifier().hasUnverifiedFiles()
-                && replica.verifier().damage().isEmpty());
+        damaged.removeIf(replica -> replica.hasUnverifiedFiles()
+                && replica.damage().isEmpty());
         reportedAt.keySet().retainAll(open);
-        open.forEach(replica -> replica.verifier().damage().ifPresent(found -> note(replica, found, image)));
+        open.forEach(replica -> replica.damage().ifPresent(found -> note(replica, found, image)));
         Optional<PartitionReplica> due = open.stream().filter(this::isDue).findFirst();
         due.ifPresent(replica -> verify(replica, image));
         damaged.forEach(replica -> report(replica, image));
@@ -86,13 +86,13 @@ final class ReplicaScrubber {
         return !interval.isZero()
                 && !damaged.contains(replica)
                 && (last == null
-                        || replica.verifier().hasUnverifiedFiles()
+                        || replica.hasUnverifiedFiles()
                         || nanoTime.getAsLong() - last >= interval.toNanos());
     }
 
     private void verify(PartitionReplica replica, MetadataImage image) {
         try {
-            replica.verifier().verify(pace);
+            replica.verify(pace);
         } catch (CorruptLogException e) {
             note(replica, String.valueOf(e.getMessage()), image);
         } catch (IOException | RuntimeException e) {

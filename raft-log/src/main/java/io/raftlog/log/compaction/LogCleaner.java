@@ -90,7 +90,7 @@ public final class LogCleaner {
     }
 
     private void spend(PartitionLog log, long bytes) throws CleaningStoppedException {
-        if (log.isClosed() || !pace.allows(bytes)) {
+        if (log.isClosed() || !pace.acquire(bytes)) {
             throw new CleaningStoppedException("the cleaning of " + log.directory() + " was told to stop");
         }
     }

@@ -4,5 +4,5 @@ package io.raftlog.log.disk;
 @FunctionalInterface
 public interface IoThrottle {
     /** Returns when this many bytes may be read or written; false: stop. */
-    boolean allows(long bytes);
+    boolean acquire(long bytes);
 }

@@ -47,13 +47,13 @@ public final class ReplicaSeeding implements Closeable {
      * @param executor runs attempts, which block; its size limits how many replicas are seeded at a time
      */
     public ReplicaSeeding(
-            UUID groupId, Path replica, SeedSource source, SeedSpace room, Executor executor, SeedCheck check) {
+            UUID groupId, Path replica, SeedSource source, SeedSpace space, Executor executor, SeedCheck check) {
         Disk disk = new LocalDisk();
         this.groupId = groupId;
         this.source = source;
         this.executor = executor;
         this.installation = new SeedInstallation(disk, replica);
-        this.download = new SeedDownload(disk, installation.incoming(), room, check);
+        this.download = new SeedDownload(disk, installation.incoming(), space, check);
     }
 
     /**
@@ -98,7 +98,7 @@ public final class ReplicaSeeding implements Closeable {
             try (SeedSource.Session opened = opened(source.open(nodeId, groupId, atLeastIndex))) {
                 position = download.run(opened, atLeastIndex, this::wanted);
             }
-            LOG.info("the seed of group {} is complete up to Raft entry {}", groupId, position);
+            LOG.info("the seed of group {} is complete up to Raft {}", groupId, position);
             succeeded(position);
         } catch (IOException | RuntimeException e) {
             failed(nodeId, e);

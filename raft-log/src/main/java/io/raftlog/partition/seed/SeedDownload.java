@@ -27,13 +27,13 @@ final class SeedDownload {
 
     private final Disk disk;
     private final Path directory;
-    private final SeedSpace room;
+    private final SeedSpace space;
     private final SeedCheck check;
 
-    SeedDownload(Disk disk, Path directory, SeedSpace room, SeedCheck check) {
+    SeedDownload(Disk disk, Path directory, SeedSpace space, SeedCheck check) {
         this.disk = disk;
         this.directory = directory;
-        this.room = room;
+        this.space = space;
         this.check = check;
     }
 
@@ -47,7 +47,7 @@ final class SeedDownload {
         SeedManifest manifest = session.manifest();
         if (manifest.position().index() < atLeastIndex) {
             throw new SeedRejectedException(
-                    "the seed ends with Raft entry " + manifest.position() + ", entry " + atLeastIndex + " is needed");
+                    "the seed ends with Raft " + manifest.position() + ", entry " + atLeastIndex + " is needed");
         }
         disk.createDirectories(directory);
         SeedMarker.remove(disk, directory);
@@ -95,7 +95,7 @@ final class SeedDownload {
     }
 
     private void requireSpace(SeedPlan plan) throws IOException {
-        long free = room.bytes();
+        long free = space.bytes();
         if (free < plan.bytesToFetch()) {
             throw new SeedUnavailableException("no room for the seed in " + directory + ": " + plan.bytesToFetch()
                     + " bytes are needed, " + free + " can be spared");

@@ -36,20 +36,20 @@ public final class SeedInstallation {
     }
 
     /** The directories next to a replica's that a seed may have left. */
-    public static List<Path> beside(Path replica) {
-        return List.of(neighbour(replica, SEED), neighbour(replica, REPLACED));
+    public static List<Path> siblings(Path replica) {
+        return List.of(sibling(replica, SEED), sibling(replica, REPLACED));
     }
 
     /** Directory into which a seed is received. */
     public Path incoming() {
-        return neighbour(replica, SEED);
+        return sibling(replica, SEED);
     }
 
     private Path replaced() {
-        return neighbour(replica, REPLACED);
+        return sibling(replica, REPLACED);
     }
 
-    private static Path neighbour(Path replica, String suffix) {
+    private static Path sibling(Path replica, String suffix) {
         return replica.resolveSibling(replica.getFileName() + suffix);
     }
 

@@ -3,7 +3,7 @@ package io.raftlog.raft.gate;
 import io.raftlog.log.disk.ChecksummedFile;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.workaround.VoteFiles;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
@@ -40,7 +40,7 @@ final class CleanShutdown {
      * @param last none if the log was empty
      * @param votesCrc see {@link VoteFiles#crc}
      */
-    record GroupState(EntryId last, int votesCrc) {}
+    record GroupState(EntryPosition last, int votesCrc) {}
 
     CleanShutdown(Disk disk, Path raftDirectory) {
         this.disk = disk;
@@ -67,7 +67,7 @@ final class CleanShutdown {
             while (content.hasRemaining()) {
                 groups.put(
                         new UUID(content.getLong(), content.getLong()),
-                        new GroupState(new EntryId(content.getLong(), content.getLong()), content.getInt()));
+                        new GroupState(new EntryPosition(content.getLong(), content.getLong()), content.getInt()));
             }
         } catch (CorruptLogException | BufferUnderflowException e) {
             LOG.warn(

@@ -6,7 +6,7 @@ import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
 import io.raftlog.log.disk.NewerFormatException;
 import io.raftlog.log.disk.SmallFile;
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -44,16 +44,16 @@ public final class DurableMark implements AutoCloseable {
     /** Changed only with both locks held. */
     private DiskFile file;
 
-    private volatile EntryId latest;
+    private volatile EntryPosition latest;
     /** Guarded by this, as are the next two. */
-    private EntryId written;
+    private EntryPosition written;
 
     private long sequence;
     private boolean closed;
     /** Sequence of the last slot that is known to be durable. Guarded by {@link #forcing}. */
     private long forcedThrough;
 
-    private record Slot(long sequence, EntryId entry) {}
+    private record Slot(long sequence, EntryPosition entry) {}
 
     private DurableMark(Disk disk, Path path, DiskFile file, Slot newest) {
         this.disk = disk;
@@ -84,10 +84,10 @@ public final class DurableMark implements AutoCloseable {
     static DurableMark open(Disk disk, Path directory) throws IOException {
         Path path = directory.resolve(FILE);
         boolean present = Files.exists(path);
-        Slot newest = present ? newest(path, ByteBuffer.wrap(beginning(path))) : new Slot(-1, EntryId.NONE);
+        Slot newest = present ? newest(path, ByteBuffer.wrap(beginning(path))) : new Slot(-1, EntryPosition.NONE);
         var mark = new DurableMark(disk, path, present ? disk.open(path) : disk.create(path), newest);
         if (newest.sequence() < 0) {
-            mark.writeSlot(EntryId.NONE);
+            mark.writeSlot(EntryPosition.NONE);
             mark.force();
             disk.syncDirectory(directory);
         }
@@ -102,7 +102,7 @@ public final class DurableMark implements AutoCloseable {
     }
 
     private static Slot newest(Path path, ByteBuffer bytes) throws NewerFormatException {
-        Slot newest = new Slot(-1, EntryId.NONE);
+        Slot newest = new Slot(-1, EntryPosition.NONE);
         for (int at = 0; at <= SLOT_SPACING && at + SLOT_BYTES <= bytes.limit(); at += SLOT_SPACING) {
             ByteBuffer slot = bytes.slice(at, SLOT_BYTES);
             boolean sound = slot.slice(0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC))
@@ -111,14 +111,14 @@ public final class DurableMark implements AutoCloseable {
                 throw new NewerFormatException(path, slot.getInt(8), VERSION);
             }
             if (sound && slot.getLong(12) > newest.sequence()) {
-                newest = new Slot(slot.getLong(12), new EntryId(slot.getLong(20), slot.getLong(28)));
+                newest = new Slot(slot.getLong(12), new EntryPosition(slot.getLong(20), slot.getLong(28)));
             }
         }
         return newest;
     }
 
     /** An entry was applied, so it is committed. Only sets a field. Called by the group's apply thread. */
-    public void advance(EntryId applied) {
+    public void advance(EntryPosition applied) {
         if (applied.index() > latest.index()) {
             latest = applied;
         }
@@ -126,7 +126,7 @@ public final class DurableMark implements AutoCloseable {
 
     /** Writes the latest value of {@link #advance}. It survives a crash of the process, but maybe not a power cut. */
     synchronized void write() throws IOException {
-        EntryId now = latest;
+        EntryPosition now = latest;
         if (!closed && !now.equals(written)) {
             writeSlot(now);
         }
@@ -153,7 +153,7 @@ public final class DurableMark implements AutoCloseable {
      * The directory was replaced by one whose checkpoint ends with this entry: continues there, durably. After a crash
      * before that there is no mark, and the start gate relies on the checkpoint and the Raft log.
      */
-    public void directoryReplaced(EntryId checkpoint) throws IOException {
+    public void directoryReplaced(EntryPosition checkpoint) throws IOException {
         synchronized (forcing) {
             synchronized (this) {
                 if (closed) {
@@ -169,7 +169,7 @@ public final class DurableMark implements AutoCloseable {
         }
     }
 
-    private void writeSlot(EntryId entry) throws IOException {
+    private void writeSlot(EntryPosition entry) throws IOException {
         sequence++;
         var slot = ByteBuffer.allocate(SLOT_BYTES)
                 .put(MAGIC)

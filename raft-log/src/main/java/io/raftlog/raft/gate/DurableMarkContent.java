@@ -1,6 +1,6 @@
 package io.raftlog.raft.gate;
 
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 
 /** Content of a durable mark. */
 sealed interface DurableMarkContent {
@@ -11,5 +11,5 @@ sealed interface DurableMarkContent {
     record Unreadable(String why) implements DurableMarkContent {}
 
     /** @param entry committed, and on this replica's disk */
-    record At(EntryId entry) implements DurableMarkContent {}
+    record At(EntryPosition entry) implements DurableMarkContent {}
 }

@@ -1,6 +1,6 @@
 package io.raftlog.raft.gate;
 
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.GateVerdict.Open;
 import io.raftlog.raft.gate.GateVerdict.OpenAfterCut;
@@ -23,7 +23,7 @@ final class GateDecision {
     private final RaftLogScan scan;
     private final LogLowerBounds lowerBounds;
     /** The last entry included in the checkpoint. */
-    private final EntryId base;
+    private final EntryPosition base;
 
     private final VoteRepair votes;
 
@@ -32,7 +32,7 @@ final class GateDecision {
      *
      * @param by the record that says so
      */
-    private record Claim(String by, EntryId entry) {}
+    private record Claim(String by, EntryPosition entry) {}
 
     private GateDecision(RaftLogScan scan, LogLowerBounds lowerBounds) {
         this.scan = scan;
@@ -120,7 +120,7 @@ final class GateDecision {
 
     /** Checks that no entry is missing that was durable before. */
     private Optional<String> lostEntries() {
-        EntryId end = scan.last().index() >= base.index() ? scan.last() : base;
+        EntryPosition end = scan.last().index() >= base.index() ? scan.last() : base;
         for (Claim claim : claims()) {
             if (claim.entry().index() > end.index()) {
                 return Optional.of("the Raft log in " + scan.directory() + " ends with " + end + " ("

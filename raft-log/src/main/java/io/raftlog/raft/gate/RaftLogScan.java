@@ -1,6 +1,6 @@
 package io.raftlog.raft.gate;
 
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.workaround.VoteFiles;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,7 +28,7 @@ record RaftLogScan(
         Path directory,
         VoteFiles votes,
         List<SegmentScan> segments,
-        EntryId last,
+        EntryPosition last,
         NavigableMap<Long, Long> terms,
         Optional<LogDamage> damage,
         List<Path> beyond,
@@ -58,7 +58,7 @@ record RaftLogScan(
     }
 
     /** Whether there is a valid entry with this index but another term. */
-    boolean contradicts(EntryId entry) {
+    boolean contradicts(EntryPosition entry) {
         return entry.index() >= first() && entry.index() <= last.index() && termAt(entry.index()) != entry.term();
     }
 

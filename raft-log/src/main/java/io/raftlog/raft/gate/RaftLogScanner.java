@@ -1,7 +1,7 @@
 package io.raftlog.raft.gate;
 
 import io.raftlog.raft.EntryCheck;
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.workaround.VoteFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -30,7 +30,7 @@ final class RaftLogScanner {
     private final List<SegmentScan> segments = new ArrayList<>();
     private final List<Path> purged = new ArrayList<>();
     private final NavigableMap<Long, Long> terms = new TreeMap<>();
-    private EntryId last = EntryId.NONE;
+    private EntryPosition last = EntryPosition.NONE;
     private Optional<LogDamage> damage = Optional.empty();
     private boolean emptySegments;
 
@@ -44,23 +44,23 @@ final class RaftLogScanner {
      * @param groupDirectory named by the group's id; it need not exist
      * @param checkpoint last entry that the Raft log need not have; none if it must have all
      */
-    static RaftLogScan scan(Path groupDirectory, EntryId checkpoint, EntryCheck check) throws IOException {
+    static RaftLogScan scan(Path groupDirectory, EntryPosition checkpoint, EntryCheck check) throws IOException {
         return new RaftLogScanner(VoteFiles.current(groupDirectory), checkpoint.index(), check).scan();
     }
 
     /** The last entry up to {@code index}, inclusive, of a valid log; none if there is no such entry. */
-    static EntryId lastEntry(Path groupDirectory, long index) throws IOException {
+    static EntryPosition lastEntry(Path groupDirectory, long index) throws IOException {
         var newestFirst = new TreeMap<>(segmentFiles(VoteFiles.current(groupDirectory))).descendingMap();
         for (Map.Entry<SegmentName, Path> segment : newestFirst.entrySet()) {
             var terms = new TreeMap<Long, Long>();
-            EntryId last = parse(segment, before(segment.getKey()), EntryCheck.NOTHING, terms)
+            EntryPosition last = parse(segment, before(segment.getKey()), EntryCheck.NOTHING, terms)
                     .last();
             if (!last.isNone() && segment.getKey().first() <= index) {
                 long found = Math.min(last.index(), index);
-                return new EntryId(terms.floorEntry(found).getValue(), found);
+                return new EntryPosition(terms.floorEntry(found).getValue(), found);
             }
         }
-        return EntryId.NONE;
+        return EntryPosition.NONE;
     }
 
     private RaftLogScan scan() throws IOException {
@@ -88,7 +88,7 @@ final class RaftLogScanner {
                     file,
                     0,
                     "begins with entry " + name.first() + " where entry " + (last.index() + 1) + " must follow"));
-            segments.add(new SegmentScan(name, file, EntryId.NONE, 0, damage));
+            segments.add(new SegmentScan(name, file, EntryPosition.NONE, 0, damage));
             return;
         }
         SegmentScan found = parse(segment, first ? before(name) : last, check, terms);
@@ -108,21 +108,21 @@ final class RaftLogScanner {
         segments.forEach(segment -> purged.add(segment.file()));
         segments.clear();
         terms.clear();
-        last = EntryId.NONE;
+        last = EntryPosition.NONE;
     }
 
     /** The entry before a log's first segment; its term is unknown. */
-    private static EntryId before(SegmentName first) {
-        return new EntryId(0, first.first() - 1);
+    private static EntryPosition before(SegmentName first) {
+        return new EntryPosition(0, first.first() - 1);
     }
 
     private static SegmentScan parse(
-            Map.Entry<SegmentName, Path> segment, EntryId before, EntryCheck check, NavigableMap<Long, Long> terms)
+            Map.Entry<SegmentName, Path> segment, EntryPosition before, EntryCheck check, NavigableMap<Long, Long> terms)
             throws IOException {
         Path file = segment.getValue();
         if (Files.size(file) > MAX_SEGMENT_BYTES) {
             var tooLong = new LogDamage(file, 0, "is longer than any segment, " + Files.size(file) + " bytes");
-            return new SegmentScan(segment.getKey(), file, EntryId.NONE, 0, Optional.of(tooLong));
+            return new SegmentScan(segment.getKey(), file, EntryPosition.NONE, 0, Optional.of(tooLong));
         }
         var bytes = ByteBuffer.wrap(Files.readAllBytes(file));
         return new SegmentParser(segment.getKey(), file, bytes, before, check, entry -> {

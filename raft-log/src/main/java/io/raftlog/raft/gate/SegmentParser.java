@@ -3,7 +3,7 @@ package io.raftlog.raft.gate;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.raftlog.raft.EntryCheck;
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -26,9 +26,9 @@ final class SegmentParser {
     private final Path file;
     private final ByteBuffer bytes;
     private final EntryCheck check;
-    private final Consumer<EntryId> seen;
+    private final Consumer<EntryPosition> seen;
     private int position;
-    private EntryId last;
+    private EntryPosition last;
     private boolean any;
 
     /**
@@ -36,7 +36,7 @@ final class SegmentParser {
      * @param seen called with every valid entry
      */
     SegmentParser(
-            SegmentName name, Path file, ByteBuffer bytes, EntryId before, EntryCheck check, Consumer<EntryId> seen) {
+            SegmentName name, Path file, ByteBuffer bytes, EntryPosition before, EntryCheck check, Consumer<EntryPosition> seen) {
         this.name = name;
         this.file = file;
         this.bytes = bytes;
@@ -56,7 +56,7 @@ final class SegmentParser {
         return new SegmentScan(
                 name,
                 file,
-                any ? last : EntryId.NONE,
+                any ? last : EntryPosition.NONE,
                 position,
                 problem.map(what -> new LogDamage(file, position, what)));
     }
@@ -121,7 +121,7 @@ final class SegmentParser {
     }
 
     private Optional<String> accept(LogEntryProto entry, int end) {
-        var id = new EntryId(entry.getTerm(), entry.getIndex());
+        var id = new EntryPosition(entry.getTerm(), entry.getIndex());
         if (id.index() != last.index() + 1) {
             return Optional.of("holds entry " + id.index() + " where entry " + (last.index() + 1) + " must follow");
         }

@@ -1,6 +1,6 @@
 package io.raftlog.raft.gate;
 
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -12,4 +12,4 @@ import java.util.Optional;
  * @param last last valid entry; none if there is none
  * @param goodBytes position after that entry
  */
-record SegmentScan(SegmentName name, Path file, EntryId last, long goodBytes, Optional<LogDamage> damage) {}
+record SegmentScan(SegmentName name, Path file, EntryPosition last, long goodBytes, Optional<LogDamage> damage) {}

@@ -3,7 +3,7 @@ package io.raftlog.raft.gate;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
 import io.raftlog.raft.EntryCheck;
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaFiles;
 import io.raftlog.raft.ReplicaHistory;
@@ -156,7 +156,7 @@ public final class StartGate implements AutoCloseable {
      * Committed data never changes, so up to the mark it is enough that the bytes exist. After the mark a crash may
      * have left the bytes of entries that were replaced, so their CRCs are checked.
      */
-    private static EntryCheck check(ReplicaFiles files, EntryId checkpoint, DurableMarkContent mark) {
+    private static EntryCheck check(ReplicaFiles files, EntryPosition checkpoint, DurableMarkContent mark) {
         long committed = mark instanceof DurableMarkContent.At at ? at.entry().index() : Long.MAX_VALUE;
         return (entry, command) -> {
             if (entry.index() <= checkpoint.index()) {

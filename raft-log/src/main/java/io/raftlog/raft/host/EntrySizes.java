@@ -37,16 +37,16 @@ final class EntrySizes {
 
     /** The same for the proposals of one state machine. */
     static void check(ReplicatedStateMachine machine, RaftProperties properties) {
-        long data = machine instanceof LogBackedStateMachine logBacked ? logBacked.longestDataBytes() : 0;
+        long data = machine instanceof LogBackedStateMachine logBacked ? logBacked.maxDataBytes() : 0;
         fits(
-                "the longest command, " + machine.longestCommandBytes() + ", and its envelope",
-                machine.longestCommandBytes() + GroupProperties.ENTRY_OVERHEAD_BYTES,
+                "the longest command, " + machine.maxCommandBytes() + ", and its envelope",
+                machine.maxCommandBytes() + GroupProperties.ENTRY_OVERHEAD_BYTES,
                 "what is read of a Raft log",
                 StartGate.MAX_ENTRY_BYTES);
         fits(
-                "the longest command, " + machine.longestCommandBytes() + ", with its data, " + data
+                "the longest command, " + machine.maxCommandBytes() + ", with its data, " + data
                         + ", and their envelope",
-                machine.longestCommandBytes() + data + GroupProperties.ENTRY_OVERHEAD_BYTES,
+                machine.maxCommandBytes() + data + GroupProperties.ENTRY_OVERHEAD_BYTES,
                 "an entry",
                 RaftServerConfigKeys.Log.Appender.bufferByteLimit(properties).getSize());
     }

@@ -2,7 +2,6 @@ package io.raftlog.raft.host;
 
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.LocalDisk;
-import io.raftlog.raft.EntryId;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.ReplicatedStateMachine;
@@ -93,7 +92,7 @@ final class GatedGroups implements AutoCloseable {
     private static MachineContent restoredOf(ReplicatedStateMachine machine) {
         return machine.restored()
                 .map(position ->
-                        new MachineContent(new EntryId(position.term(), position.index()), machine.restoredFromSeed()))
+                        new MachineContent(position, machine.restoredFromSeed()))
                 .orElse(MachineContent.NOTHING);
     }
 

@@ -43,14 +43,14 @@ final class LeadershipTransfers {
                         reply.map(RaftClientReply::getException)
                                 .map(Throwable::toString)
                                 .orElse(""));
-                resign(groupId, timeout);
+                stepDown(groupId, timeout);
             }
             return reply.filter(RaftClientReply::isSuccess).isPresent();
         });
     }
 
     /** The leader on this node steps down; the others elect a new one. */
-    CompletableFuture<Void> resign(UUID groupId, Duration timeout) {
+    CompletableFuture<Void> stepDown(UUID groupId, Duration timeout) {
         return transfer(groupId, ANY_MEMBER, timeout).thenApply(reply -> null);
     }
 

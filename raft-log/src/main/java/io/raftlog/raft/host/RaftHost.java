@@ -59,7 +59,7 @@ public final class RaftHost implements AutoCloseable {
     private static final Duration PEER_SILENCE = Duration.ofSeconds(3);
     private static final int HEARTBEATS_PER_TIMEOUT = 3;
     private static final Duration CLOSE_WITHIN = Duration.ofSeconds(10);
-    private static final Duration RESIGN_WITHIN = Duration.ofSeconds(1);
+    private static final Duration STEP_DOWN_TIMEOUT = Duration.ofSeconds(1);
 
     /**
      * @param directory has the Raft logs of all groups, a folder each
@@ -307,7 +307,7 @@ public final class RaftHost implements AutoCloseable {
      *
      * @param timeout for each chunk
      */
-    public CompletableFuture<Optional<ByteBuffer>> askState(UUID groupId, int nodeId, Duration timeout) {
+    public CompletableFuture<Optional<ByteBuffer>> fetchState(UUID groupId, int nodeId, Duration timeout) {
         return states.fetch(groupId, nodeId, timeout);
     }
 
@@ -315,8 +315,8 @@ public final class RaftHost implements AutoCloseable {
      * The leader on this node steps down; the others elect a new one. This also ends a membership change that waits for
      * a new member to catch up. Nothing else does, and leadership cannot be transferred meanwhile.
      */
-    public CompletableFuture<Void> resign(UUID groupId) {
-        return transfers.resign(groupId, RESIGN_WITHIN);
+    public CompletableFuture<Void> stepDown(UUID groupId) {
+        return transfers.stepDown(groupId, STEP_DOWN_TIMEOUT);
     }
 
     /** The election of this group never waits for those of others, which cannot serve anybody without it. */

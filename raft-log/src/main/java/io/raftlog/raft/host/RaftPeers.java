@@ -33,14 +33,14 @@ public final class RaftPeers {
      * Registers a callback for nodes whose connection was closed and that refuse a new one, which is what a dead
      * process does.
      */
-    public void onUnreachable(IntConsumer told) {
-        transport.onUnreachable(peer -> told.accept(PeerIds.nodeId(peer)));
+    public void onUnreachable(IntConsumer callback) {
+        transport.onUnreachable(peer -> callback.accept(PeerIds.nodeId(peer)));
     }
 
     /** Asks a node what it knows about a group. May take seconds. */
-    public RemoteGroupState look(UUID groupId, RaftMember node) {
+    public RemoteGroupState probe(UUID groupId, RaftMember node) {
         try {
-            return switch (transport.look(PeerIds.peer(node), groupId)) {
+            return switch (transport.probe(PeerIds.peer(node), groupId)) {
                 case ABSENT -> RemoteGroupState.ABSENT;
                 case EMPTY -> RemoteGroupState.EMPTY;
                 case WRITTEN -> RemoteGroupState.WRITTEN;
@@ -69,7 +69,7 @@ public final class RaftPeers {
 
     private Optional<String> unreachable(RaftMember node) {
         try {
-            transport.look(PeerIds.peer(node), NO_GROUP);
+            transport.probe(PeerIds.peer(node), NO_GROUP);
             return Optional.empty();
         } catch (IOException e) {
             Throwable root = Futures.rootCause(e);

@@ -31,7 +31,7 @@ import org.apache.ratis.server.RaftServer;
  * <p>Thread-safe.
  */
 final class RatisMembership {
-    private static final Duration RESIGN_WITHIN = Duration.ofSeconds(1);
+    private static final Duration STEP_DOWN_TIMEOUT = Duration.ofSeconds(1);
 
     private final RaftServer server;
     private final AdminRequests requests;
@@ -75,7 +75,7 @@ final class RatisMembership {
         Set<Integer> wanted = voters.stream().map(RaftMember::nodeId).collect(Collectors.toSet());
         if (stillSendsToOneOf(groupId, wanted)) {
             changing.remove(groupId);
-            transfers.resign(groupId, RESIGN_WITHIN);
+            transfers.stepDown(groupId, STEP_DOWN_TIMEOUT);
             return CompletableFuture.failedFuture(new IOException(
                     "this leader still sends to a member that was removed and cannot add it again; it steps down"));
         }

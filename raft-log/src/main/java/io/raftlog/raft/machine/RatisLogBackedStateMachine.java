@@ -113,9 +113,9 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
                 .getStateMachineEntry()
                 .getStateMachineData()
                 .size();
-        if (size > machine.longestDataBytes()) {
+        if (size > machine.maxDataBytes()) {
             throw new StateMachineException(
-                    "data of " + size + " bytes; " + machine.longestDataBytes() + " are the most", null, false);
+                    "data of " + size + " bytes; " + machine.maxDataBytes() + " are the most", null, false);
         }
     }
 

@@ -1,6 +1,5 @@
 package io.raftlog.raft.machine;
 
-import io.raftlog.raft.EntryId;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.InapplicableEntryException;
@@ -26,6 +25,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
@@ -37,6 +37,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.TransactionContext;
@@ -105,7 +106,7 @@ public class RatisStateMachine extends BaseStateMachine {
         setLastAppliedTermIndex(begun.begin(checkpointer.staggered(opened)));
         checkpoints = begun;
         checkpointer.add(look);
-        GroupProperties.opening(machine.longestCommandBytes());
+        GroupProperties.opening(machine.maxCommandBytes());
         getLifeCycle().transition(LifeCycle.State.RUNNING);
     }
 
@@ -205,9 +206,9 @@ public class RatisStateMachine extends BaseStateMachine {
         int size = Objects.requireNonNull(transaction.getStateMachineLogEntry())
                 .getLogData()
                 .size();
-        if (size > machine.longestCommandBytes()) {
+        if (size > machine.maxCommandBytes()) {
             throw new StateMachineException(
-                    "a command of " + size + " bytes; " + machine.longestCommandBytes() + " are the most", null, false);
+                    "a command of " + size + " bytes; " + machine.maxCommandBytes() + " are the most", null, false);
         }
         // After an election that was overtaken, Ratis may raise the term while this replica leads: it must then step
         // down.
@@ -226,7 +227,7 @@ public class RatisStateMachine extends BaseStateMachine {
         orHalt("apply of entry " + entry.getIndex(), () -> {
             var answer = apply(new EntryPosition(entry.getTerm(), entry.getIndex()), Bytes.buffer(command));
             updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
-            mark.advance(new EntryId(entry.getTerm(), entry.getIndex()));
+            mark.advance(new EntryPosition(entry.getTerm(), entry.getIndex()));
             applied(entry.getIndex());
             GroupCheckpoints open = checkpoints;
             if (open != null) {
@@ -270,7 +271,7 @@ public class RatisStateMachine extends BaseStateMachine {
         var answer = new CompletableFuture<TermIndex>();
         orHalt(
                 "preparing a seed",
-                () -> answer.complete(SeedRequest.of(machine, group(), PeerIds.nodeId(getId()), firstInLog)
+                () -> answer.complete(requestSeed(firstInLog)
                         .orElse(null)));
         return answer;
     }
@@ -290,7 +291,7 @@ public class RatisStateMachine extends BaseStateMachine {
 
     void seedInstalled() throws IOException {
         TermIndex end = Objects.requireNonNull(checkpoints).seedInstalled();
-        mark.directoryReplaced(new EntryId(end.getTerm(), end.getIndex()));
+        mark.directoryReplaced(new EntryPosition(end.getTerm(), end.getIndex()));
     }
 
     /** Called by the apply thread before it continues after the seed. */
@@ -310,7 +311,7 @@ public class RatisStateMachine extends BaseStateMachine {
     @Override
     public void notifyTermIndexUpdated(long term, long index) {
         super.notifyTermIndexUpdated(term, index);
-        mark.advance(new EntryId(term, index));
+        mark.advance(new EntryPosition(term, index));
         orHalt("entry " + index + " without command", () -> machine.passed(new EntryPosition(term, index)));
         if (leaderEntryApplied) {
             leaderEntryApplied = false;
@@ -392,5 +393,28 @@ public class RatisStateMachine extends BaseStateMachine {
      */
     public final void logClosed() {
         machine.closed();
+    }
+
+    /**
+     * @param firstInLog the first entry that the leader can send
+     * @return the last entry in the seed; empty until it has arrived completely
+     */
+    private Optional<TermIndex> requestSeed(TermIndex firstInLog) { RaftPeerId leader = group().info().getLeaderId();
+        if (leader == null || firstInLog.getIndex() <= RaftLog.LEAST_VALID_LOG_INDEX) {
+            return Optional.empty();
+        }
+        // The leader may count entries in this log as replicated here, so the seed must include them. The first entry
+        // of the leader's log may not be committable before this replica has it, so it is not required.
+        long needed = Math.max(firstInLog.getIndex() - 1, group().lastIndex());
+        return machine.seed(seedSources(leader), needed)
+                .map(position -> TermIndex.valueOf(position.term(), position.index()));
+    }
+
+    /** The leader's node first, then the group's other members, without this node. */
+    private List<Integer> seedSources(RaftPeerId leader) { int self = PeerIds.nodeId(getId()); Stream<Integer> voters = group().voters().map(PeerIds::nodeId).sorted();
+        return Stream.concat(Stream.of(PeerIds.nodeId(leader)), voters)
+                .distinct()
+                .filter(node -> node != self)
+                .toList();
     }
 }

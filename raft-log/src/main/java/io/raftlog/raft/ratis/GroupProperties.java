@@ -43,8 +43,8 @@ public final class GroupProperties extends RaftProperties {
      * Call this before Ratis opens the Raft log of a group on the same thread, which it does right after it has
      * initialized the state machine.
      */
-    public static void opening(int longestCommandBytes) {
-        LONGEST.set(longestCommandBytes);
+    public static void opening(int maxCommandBytes) {
+        LONGEST.set(maxCommandBytes);
     }
 
     /** Election timers call this before each sleep. A listener's timer always asks for the first timeout. */

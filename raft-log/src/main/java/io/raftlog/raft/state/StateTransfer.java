@@ -60,7 +60,7 @@ public final class StateTransfer {
                     "node " + nodeId + " is no member of group " + groupId + ", as far as is known here"));
         }
         var transport = (PeerTransport) server.get().getServerRpc();
-        return StateDownload.start(groupId, request -> transport.askState(member, request).orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS))
+        return StateDownload.start(groupId, request -> transport.fetchState(member, request).orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS))
                 // Not on the thread that reads the connection: assembling a large state takes a while.
                 .thenApplyAsync(state -> Optional.of(Bytes.buffer(state)).filter(ByteBuffer::hasRemaining));
     }

@@ -246,8 +246,8 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     }
 
     /** Registers a callback for nodes whose process has ended, judging by their connections. */
-    public void onUnreachable(Consumer<RaftPeerId> told) {
-        onUnreachable = told;
+    public void onUnreachable(Consumer<RaftPeerId> callback) {
+        onUnreachable = callback;
     }
 
     /** See {@link Peers#redirect}. */
@@ -333,7 +333,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     }
 
     /** Sends a request to another node's {@link StateHandler}. */
-    public CompletableFuture<ByteString> askState(RaftPeer peer, ByteString question) {
+    public CompletableFuture<ByteString> fetchState(RaftPeer peer, ByteString question) {
         peers.add(peer);
         return peers.call(peer.getId(), FrameKind.ASK_STATE, new Frame.Payload.Bytes(question));
     }
@@ -343,7 +343,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     }
 
     /** Asks another node what it knows about a group. Blocks, with the same timeout as for a vote. */
-    public GroupPresence look(RaftPeer peer, UUID groupId) throws IOException {
+    public GroupPresence probe(RaftPeer peer, UUID groupId) throws IOException {
         peers.add(peer);
         return GroupPresence.read(
                 await(peers.call(peer.getId(), FrameKind.LOOK, new Frame.Payload.Bytes(GroupPresence.ask(groupId)))));

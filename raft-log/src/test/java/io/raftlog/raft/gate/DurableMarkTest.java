@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.log.disk.NewerFormatException;
 import io.raftlog.log.disk.SmallFile;
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -26,46 +26,46 @@ class DurableMarkTest {
 
         DurableMark.open(DISK, directory).close();
 
-        assertThat(DurableMark.read(directory)).isEqualTo(new DurableMarkContent.At(EntryId.NONE));
+        assertThat(DurableMark.read(directory)).isEqualTo(new DurableMarkContent.At(EntryPosition.NONE));
     }
 
     @Test
     void theMarkRisesAndNeverFalls() throws IOException {
         try (DurableMark mark = DurableMark.open(DISK, directory)) {
-            mark.advance(new EntryId(1, 7));
-            mark.advance(new EntryId(1, 3));
+            mark.advance(new EntryPosition(1, 7));
+            mark.advance(new EntryPosition(1, 3));
         }
         try (DurableMark again = DurableMark.open(DISK, directory)) {
-            again.advance(new EntryId(1, 2));
+            again.advance(new EntryPosition(1, 2));
         }
 
-        assertThat(DurableMark.read(directory)).isEqualTo(new DurableMarkContent.At(new EntryId(1, 7)));
+        assertThat(DurableMark.read(directory)).isEqualTo(new DurableMarkContent.At(new EntryPosition(1, 7)));
     }
 
     @Test
     void theMarkContinuesInAReplacedDirectory() throws IOException {
         Path replica = Files.createDirectory(directory.resolve("replica"));
         try (DurableMark mark = DurableMark.open(DISK, replica)) {
-            mark.advance(new EntryId(1, 7));
+            mark.advance(new EntryPosition(1, 7));
             mark.write();
             Files.move(replica, directory.resolve("replaced"));
             Files.createDirectory(replica);
 
-            mark.directoryReplaced(new EntryId(2, 20));
+            mark.directoryReplaced(new EntryPosition(2, 20));
 
-            assertThat(DurableMark.read(replica)).isEqualTo(new DurableMarkContent.At(new EntryId(2, 20)));
-            mark.advance(new EntryId(2, 21));
+            assertThat(DurableMark.read(replica)).isEqualTo(new DurableMarkContent.At(new EntryPosition(2, 20)));
+            mark.advance(new EntryPosition(2, 21));
         }
-        assertThat(DurableMark.read(replica)).isEqualTo(new DurableMarkContent.At(new EntryId(2, 21)));
+        assertThat(DurableMark.read(replica)).isEqualTo(new DurableMarkContent.At(new EntryPosition(2, 21)));
         assertThat(DurableMark.read(directory.resolve("replaced")))
-                .isEqualTo(new DurableMarkContent.At(new EntryId(1, 7)));
+                .isEqualTo(new DurableMarkContent.At(new EntryPosition(1, 7)));
     }
 
     @Test
     void aTornWriteLeavesTheValueBefore() throws IOException {
         try (DurableMark mark = DurableMark.open(DISK, directory)) {
             for (int index = 1; index <= 4; index++) {
-                mark.advance(new EntryId(1, index));
+                mark.advance(new EntryPosition(1, index));
                 mark.write();
             }
         }
@@ -75,7 +75,7 @@ class DurableMarkTest {
 
         bytes[newest + 30] ^= 1;
         Files.write(file, bytes);
-        assertThat(DurableMark.read(directory)).isEqualTo(new DurableMarkContent.At(new EntryId(1, 3)));
+        assertThat(DurableMark.read(directory)).isEqualTo(new DurableMarkContent.At(new EntryPosition(1, 3)));
 
         bytes[(512 - newest) + 30] ^= 1;
         Files.write(file, bytes);

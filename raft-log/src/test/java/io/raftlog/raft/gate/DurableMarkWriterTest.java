@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
 import io.raftlog.log.disk.LocalDisk;
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -37,15 +37,15 @@ class DurableMarkWriterTest {
                 writer.keep(marks.get(group));
             }
             disk.holdForces();
-            marks.forEach(mark -> mark.advance(new EntryId(1, 1)));
+            marks.forEach(mark -> mark.advance(new EntryPosition(1, 1)));
             await().atMost(DEADLINE).until(disk::holdsOne);
 
-            marks.forEach(mark -> mark.advance(new EntryId(1, 2)));
+            marks.forEach(mark -> mark.advance(new EntryPosition(1, 2)));
 
             // Including the one that is being forced.
             await().atMost(DEADLINE).untilAsserted(() -> {
                 for (int group = 0; group < GROUPS; group++) {
-                    assertThat(DurableMark.read(home(group))).isEqualTo(new DurableMarkContent.At(new EntryId(1, 2)));
+                    assertThat(DurableMark.read(home(group))).isEqualTo(new DurableMarkContent.At(new EntryPosition(1, 2)));
                 }
             });
             assertThat(disk.holdsOne()).isTrue();

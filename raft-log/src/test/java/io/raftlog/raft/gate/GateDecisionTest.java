@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.EntryCheck;
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.GateVerdict.Open;
@@ -31,8 +31,8 @@ class GateDecisionTest {
     @TempDir
     Path group;
 
-    private DurableMarkContent mark = new DurableMarkContent.At(EntryId.NONE);
-    private EntryId checkpoint = EntryId.NONE;
+    private DurableMarkContent mark = new DurableMarkContent.At(EntryPosition.NONE);
+    private EntryPosition checkpoint = EntryPosition.NONE;
     private boolean seeded;
     private Optional<CleanShutdown.GroupState> stopped = Optional.empty();
     private VoteBackupContent copy = new VoteBackupContent.Of(SavedVote.NOTHING, Optional.empty());
@@ -65,15 +65,15 @@ class GateDecisionTest {
 
     @Test
     void aMissingRaftLogIsDetectedByEachOtherRecord() throws IOException {
-        mark = new DurableMarkContent.At(new EntryId(1, 7));
+        mark = new DurableMarkContent.At(new EntryPosition(1, 7));
         assertThat(reason(decide())).contains("the durable mark knows entry 7 of term 1");
 
-        mark = new DurableMarkContent.At(EntryId.NONE);
-        stopped = Optional.of(new CleanShutdown.GroupState(new EntryId(1, 9), 0));
+        mark = new DurableMarkContent.At(EntryPosition.NONE);
+        stopped = Optional.of(new CleanShutdown.GroupState(new EntryPosition(1, 9), 0));
         assertThat(reason(decide())).contains("clean shutdown").contains("entry 9");
 
         stopped = Optional.empty();
-        checkpoint = new EntryId(1, 8);
+        checkpoint = new EntryPosition(1, 8);
         assertThat(reason(decide())).contains("checkpoint of entry 8");
     }
 
@@ -98,7 +98,7 @@ class GateDecisionTest {
     void aTornTailAfterTheMarkIsTruncated() throws IOException {
         var log = new SyntheticRaftLog(group, 0, List.of(5, 5));
         tear(log, 9);
-        mark = new DurableMarkContent.At(new EntryId(2, 8));
+        mark = new DurableMarkContent.At(new EntryPosition(2, 8));
 
         assertThat(decide()).isInstanceOf(OpenAfterCut.class);
     }
@@ -107,7 +107,7 @@ class GateDecisionTest {
     void damageAtOrBeforeTheMarkIsDataLoss() throws IOException {
         var log = new SyntheticRaftLog(group, 0, List.of(5, 5));
         tear(log, 9);
-        mark = new DurableMarkContent.At(new EntryId(2, 9));
+        mark = new DurableMarkContent.At(new EntryPosition(2, 9));
 
         assertThat(reason(decide())).contains("entry 8 of term 2").contains("entry 9 of term 2");
     }
@@ -115,7 +115,7 @@ class GateDecisionTest {
     @Test
     void aLogThatContradictsTheDurableMarkIsQuarantined() throws IOException {
         new SyntheticRaftLog(group, 0, List.of(5, 5));
-        mark = new DurableMarkContent.At(new EntryId(1, 7));
+        mark = new DurableMarkContent.At(new EntryPosition(1, 7));
 
         assertThat(reason(decide())).contains("another entry than entry 7 of term 1");
     }
@@ -125,18 +125,18 @@ class GateDecisionTest {
         new SyntheticRaftLog(group, 100, List.of(5, 5));
         assertThat(reason(decide())).contains("begins with entry 100").contains("no checkpoint");
 
-        checkpoint = new EntryId(1, 98);
+        checkpoint = new EntryPosition(1, 98);
         assertThat(reason(decide())).contains("the checkpoint ends with entry 98");
 
-        checkpoint = new EntryId(1, 99);
+        checkpoint = new EntryPosition(1, 99);
         assertThat(decide()).isEqualTo(new Open());
     }
 
     @Test
     void aCheckpointReplacesPurgedEntries() throws IOException {
         new SyntheticRaftLog(group, 0, List.of(5));
-        checkpoint = new EntryId(1, 50);
-        mark = new DurableMarkContent.At(new EntryId(1, 50));
+        checkpoint = new EntryPosition(1, 50);
+        mark = new DurableMarkContent.At(new EntryPosition(1, 50));
         assertThat(decide())
                 .isInstanceOfSatisfying(
                         OpenAfterCut.class,
@@ -144,7 +144,7 @@ class GateDecisionTest {
                                 .containsExactly(
                                         new LogTruncationStep.Delete(group.resolve("current/log_inprogress_0"))));
 
-        mark = new DurableMarkContent.At(new EntryId(1, 51));
+        mark = new DurableMarkContent.At(new EntryPosition(1, 51));
         assertThat(reason(decide())).contains("ends with entry 50").contains("knows entry 51");
     }
 
@@ -152,8 +152,8 @@ class GateDecisionTest {
     void aSeedReplacesARaftLogThatEndsNoLater() throws IOException {
         var log = new SyntheticRaftLog(group, 0, List.of(5, 5));
         tear(log, 7);
-        checkpoint = new EntryId(2, 9);
-        mark = new DurableMarkContent.At(new EntryId(2, 6));
+        checkpoint = new EntryPosition(2, 9);
+        mark = new DurableMarkContent.At(new EntryPosition(2, 6));
         assertThat(reason(decide())).contains("the checkpoint includes that place");
 
         seeded = true;
@@ -165,14 +165,14 @@ class GateDecisionTest {
                                         new LogTruncationStep.Delete(log.files.get(0)),
                                         new LogTruncationStep.Delete(log.files.get(1))));
 
-        mark = new DurableMarkContent.At(new EntryId(2, 10));
+        mark = new DurableMarkContent.At(new EntryPosition(2, 10));
         assertThat(reason(decide())).contains("knows entry 10");
     }
 
     @Test
     void aSeedMayEndWithAnotherEntryThanTheRaftLogThatItReplaces() throws IOException {
         new SyntheticRaftLog(group, 0, List.of(5, 5));
-        checkpoint = new EntryId(3, 9);
+        checkpoint = new EntryPosition(3, 9);
         Files.writeString(group.resolve("current/raft-meta"), "term=3\nvotedFor=n1\n");
         assertThat(reason(decide())).contains("another entry than entry 9 of term 3");
 
@@ -183,12 +183,12 @@ class GateDecisionTest {
     @Test
     void entriesAfterASeedAreCheckedLikeAnyOthers() throws IOException {
         var log = new SyntheticRaftLog(group, 100, List.of(5, 5));
-        checkpoint = new EntryId(1, 99);
+        checkpoint = new EntryPosition(1, 99);
         seeded = true;
         assertThat(decide()).isEqualTo(new Open());
 
         tear(log, 7);
-        mark = new DurableMarkContent.At(new EntryId(2, 107));
+        mark = new DurableMarkContent.At(new EntryPosition(2, 107));
         assertThat(reason(decide())).contains("ends with entry 106").contains("knows entry 107");
     }
 
@@ -196,22 +196,22 @@ class GateDecisionTest {
     void leftoversOfAnInterruptedPurgeAreDeleted() throws IOException {
         var log = new SyntheticRaftLog(group, 0, List.of(5, 5, 5));
         Files.delete(log.files.get(1));
-        checkpoint = new EntryId(2, 9);
+        checkpoint = new EntryPosition(2, 9);
 
         assertThat(decide())
                 .isInstanceOfSatisfying(
                         OpenAfterCut.class,
                         cut -> assertThat(cut.steps()).containsExactly(new LogTruncationStep.Delete(log.files.get(0))));
 
-        checkpoint = new EntryId(2, 8);
-        mark = new DurableMarkContent.At(new EntryId(3, 14));
+        checkpoint = new EntryPosition(2, 8);
+        mark = new DurableMarkContent.At(new EntryPosition(3, 14));
         assertThat(reason(decide())).contains("where entry 5 must follow");
     }
 
     @Test
     void damageRightAfterACheckpointIsATornTail() throws IOException {
         var log = new SyntheticRaftLog(group, 100, List.of(5));
-        checkpoint = new EntryId(1, 99);
+        checkpoint = new EntryPosition(1, 99);
         tear(log, 0);
 
         assertThat(decide()).isInstanceOf(OpenAfterCut.class);
@@ -234,7 +234,7 @@ class GateDecisionTest {
     void votesThatChangedWhileTheNodeWasStoppedAreNotTrusted() throws IOException {
         new SyntheticRaftLog(group, 0, List.of(5));
         int crc = VoteFiles.read(group.resolve("current")).crc();
-        stopped = Optional.of(new CleanShutdown.GroupState(new EntryId(1, 4), crc));
+        stopped = Optional.of(new CleanShutdown.GroupState(new EntryPosition(1, 4), crc));
         assertThat(decide()).isEqualTo(new Open());
 
         Files.writeString(group.resolve("current/raft-meta"), "term=1\nvotedFor=n2\n");

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.EntryCheck;
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.GateVerdict.OpenAfterCut;
@@ -92,7 +92,7 @@ class GateProperties {
             throws IOException {
         var log = new SyntheticRaftLog(group, 0, sizes);
         List<String> before = SyntheticRaftLog.entries(group);
-        EntryId mark = mark(log, markSeed).entry();
+        EntryPosition mark = mark(log, markSeed).entry();
 
         for (Mutation mutation : mutations) {
             apply(mutation, log.files.get(mutation.file() % log.files.size()), 0);
@@ -136,7 +136,7 @@ class GateProperties {
             @ForAll("steps") int steps)
             throws IOException {
         var log = new SyntheticRaftLog(group, 0, sizes);
-        EntryId mark = mark(log, markSeed).entry();
+        EntryPosition mark = mark(log, markSeed).entry();
         for (Mutation mutation : mutations) {
             apply(mutation, log.files.get(mutation.file() % log.files.size()), 0);
         }
@@ -161,9 +161,9 @@ class GateProperties {
         return log.places.get(Math.floorMod(seed, log.places.size()));
     }
 
-    private GateVerdict examine(EntryId mark) throws IOException {
+    private GateVerdict examine(EntryPosition mark) throws IOException {
         return GateDecision.decide(
-                RaftLogScanner.scan(group, EntryId.NONE, EntryCheck.NOTHING),
+                RaftLogScanner.scan(group, EntryPosition.NONE, EntryCheck.NOTHING),
                 new LogLowerBounds(
                         new DurableMarkContent.At(mark),
                         MachineContent.NOTHING,

@@ -6,7 +6,7 @@ import io.raftlog.hostile.Garbled;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.log.disk.NewerFormatException;
 import io.raftlog.raft.EntryCheck;
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.workaround.SavedVote;
 import io.raftlog.raft.workaround.Vote;
 import io.raftlog.raft.workaround.VoteBackup;
@@ -137,7 +137,7 @@ class HostileGateFilesProperties {
                         name.orElseThrow(),
                         Path.of("log_inprogress_0"),
                         ByteBuffer.wrap(bytes),
-                        EntryId.NONE,
+                        EntryPosition.NONE,
                         EntryCheck.NOTHING,
                         entry -> {})
                 .parse();
@@ -155,7 +155,7 @@ class HostileGateFilesProperties {
     Arbitrary<byte[]> marks() throws IOException {
         return Garbled.of(Arbitraries.of(List.of(written(at -> {
             try (DurableMark mark = DurableMark.open(new LocalDisk(), at)) {
-                mark.advance(new EntryId(3, 70));
+                mark.advance(new EntryPosition(3, 70));
                 mark.write();
             }
             return DurableMark.FILE;
@@ -175,7 +175,7 @@ class HostileGateFilesProperties {
     Arbitrary<byte[]> notes() throws IOException {
         return Garbled.of(Arbitraries.of(List.of(written(at -> {
             new CleanShutdown(new LocalDisk(), at)
-                    .write(Map.of(new UUID(1, 2), new CleanShutdown.GroupState(new EntryId(3, 70), 42)));
+                    .write(Map.of(new UUID(1, 2), new CleanShutdown.GroupState(new EntryPosition(3, 70), 42)));
             return CleanShutdown.FILE;
         }))));
     }

@@ -2,7 +2,7 @@ package io.raftlog.raft.gate;
 
 import io.raftlog.common.FileTree;
 import io.raftlog.raft.EntryCheck;
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.workaround.VoteBackup;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -49,7 +49,7 @@ record ReplicaFiles(Path directory) {
     }
 
     private List<Path> segments() throws IOException {
-        return RaftLogScanner.scan(group(), EntryId.NONE, EntryCheck.NOTHING).segments().stream()
+        return RaftLogScanner.scan(group(), EntryPosition.NONE, EntryCheck.NOTHING).segments().stream()
                 .map(SegmentScan::file)
                 .toList();
     }
@@ -117,7 +117,7 @@ record ReplicaFiles(Path directory) {
 
     /** What a crash leaves between closing a segment and renaming it. */
     void beginNextSegment() throws IOException {
-        EntryId last = RaftLogScanner.lastEntry(group(), Long.MAX_VALUE);
+        EntryPosition last = RaftLogScanner.lastEntry(group(), Long.MAX_VALUE);
         truncate(open(), end(open()));
         Files.write(current().resolve("log_inprogress_" + (last.index() + 1)), new byte[4096]);
     }

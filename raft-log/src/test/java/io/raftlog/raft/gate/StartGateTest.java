@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftlog.log.disk.ChecksummedFile;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.log.disk.NewerFormatException;
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaFiles;
 import io.raftlog.raft.ReplicaHistory;
@@ -138,7 +138,7 @@ class StartGateTest {
         start();
         admitWith(new FilesUpTo(3, raft.resolve("files")));
 
-        assertThat(RaftLogScanner.lastEntry(log(), Long.MAX_VALUE)).isEqualTo(new EntryId(2, 3));
+        assertThat(RaftLogScanner.lastEntry(log(), Long.MAX_VALUE)).isEqualTo(new EntryPosition(2, 3));
     }
 
     private void admitWith(ReplicaFiles files) throws IOException {
@@ -150,7 +150,7 @@ class StartGateTest {
     /** Has the data of entries up to {@code last}, inclusive. */
     private record FilesUpTo(long last, Path directory) implements ReplicaFiles {
         @Override
-        public Optional<String> problemWith(EntryId entry, ByteBuffer command, Depth depth) {
+        public Optional<String> problemWith(EntryPosition entry, ByteBuffer command, Depth depth) {
             return entry.index() <= last ? Optional.empty() : Optional.of("its data is missing");
         }
     }
@@ -162,7 +162,7 @@ class StartGateTest {
         assertThat(log.places.stream().map(SyntheticRaftLog.Place::entry))
                 .allSatisfy(entry -> assertThat(RaftLogScanner.lastEntry(log(), entry.index()))
                         .isEqualTo(entry));
-        assertThat(RaftLogScanner.lastEntry(log(), -1)).isEqualTo(EntryId.NONE);
+        assertThat(RaftLogScanner.lastEntry(log(), -1)).isEqualTo(EntryPosition.NONE);
     }
 
     @Test
@@ -200,11 +200,11 @@ class StartGateTest {
         new SyntheticRaftLog(log(), 0, List.of(3));
         start();
         try (DurableMark mark = admit(ReplicaHistory.UNKNOWN).orElseThrow()) {
-            mark.advance(new EntryId(1, 2));
+            mark.advance(new EntryPosition(1, 2));
 
             org.awaitility.Awaitility.await()
                     .untilAsserted(() -> assertThat(DurableMark.read(log()))
-                            .isEqualTo(new DurableMarkContent.At(new EntryId(1, 2))));
+                            .isEqualTo(new DurableMarkContent.At(new EntryPosition(1, 2))));
         }
     }
 

@@ -1,6 +1,6 @@
 package io.raftlog.raft.gate;
 
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -19,7 +19,7 @@ final class SyntheticRaftLog {
     private static final int PREALLOCATED = 64;
 
     /** The position of an entry. */
-    record Place(EntryId entry, Path file, int from, int to) {}
+    record Place(EntryPosition entry, Path file, int from, int to) {}
 
     final Path group;
     final List<Place> places = new ArrayList<>();
@@ -43,7 +43,7 @@ final class SyntheticRaftLog {
         bytes.writeBytes("RaftLog1".getBytes(java.nio.charset.StandardCharsets.US_ASCII));
         for (int i = 0; i < count; i++) {
             int from = bytes.size();
-            var id = new EntryId(term, first + i);
+            var id = new EntryPosition(term, first + i);
             bytes.writeBytes(framed(entry(id)));
             places.add(new Place(id, file, from, bytes.size()));
         }
@@ -53,7 +53,7 @@ final class SyntheticRaftLog {
         return first + count;
     }
 
-    private static byte[] entry(EntryId id) {
+    private static byte[] entry(EntryPosition id) {
         return LogEntryProto.newBuilder()
                 .setTerm(id.term())
                 .setIndex(id.index())
@@ -78,7 +78,7 @@ final class SyntheticRaftLog {
     /** Every valid entry, with its command. */
     static List<String> entries(Path group) throws IOException {
         var entries = new ArrayList<String>();
-        RaftLogScanner.scan(group, EntryId.NONE, (entry, command) -> {
+        RaftLogScanner.scan(group, EntryPosition.NONE, (entry, command) -> {
             entries.add(entry + " with " + command.remaining() + " bytes");
             return java.util.Optional.empty();
         });

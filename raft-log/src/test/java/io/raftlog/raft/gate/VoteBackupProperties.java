@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.EntryCheck;
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.GateVerdict.OpenAfterCut;
@@ -95,7 +95,7 @@ class VoteBackupProperties {
         Vote now = Vote.NONE;
         Vote told = Vote.NONE;
         long termOfTwoVotes = -1;
-        EntryId last = EntryId.NONE;
+        EntryPosition last = EntryPosition.NONE;
         write(file, now);
 
         for (Event event : life) {
@@ -125,7 +125,7 @@ class VoteBackupProperties {
                 case UNVOTE -> now = new Vote(now.term(), "");
                 case ADD_ENTRY -> {
                     now = hear(now, event.terms());
-                    last = new EntryId(now.term(), last.index() + 1);
+                    last = new EntryPosition(now.term(), last.index() + 1);
                 }
                 case LOSE_VOTE -> {
                     byte[] bytes = Files.readAllBytes(file);
@@ -171,7 +171,7 @@ class VoteBackupProperties {
     }
 
     /** Does what the gate does; the entries are in a checkpoint. Empty if the replica is quarantined. */
-    private Optional<Vote> start(EntryId last) throws IOException {
+    private Optional<Vote> start(EntryPosition last) throws IOException {
         GateVerdict verdict = GateDecision.decide(
                 RaftLogScanner.scan(group, last, EntryCheck.NOTHING),
                 new LogLowerBounds(

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.EntryCheck;
-import io.raftlog.raft.EntryId;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.GateVerdict.Open;
@@ -32,7 +32,7 @@ class VoteRepairTest {
     @TempDir
     Path group;
 
-    private DurableMarkContent mark = new DurableMarkContent.At(EntryId.NONE);
+    private DurableMarkContent mark = new DurableMarkContent.At(EntryPosition.NONE);
     private MachineContent restored = MachineContent.NOTHING;
     private VoteBackupContent copy = new VoteBackupContent.Of(SavedVote.NOTHING, Optional.empty());
 
@@ -79,7 +79,7 @@ class VoteRepairTest {
         Files.write(VoteFiles.vote(current()), new byte[0]);
         assertThat(voteAfterMending()).isEqualTo(new Vote(3, ""));
 
-        restored = new MachineContent(new EntryId(9, 14), true);
+        restored = new MachineContent(new EntryPosition(9, 14), true);
         Files.write(VoteFiles.vote(current()), new byte[0]);
         assertThat(voteAfterMending()).isEqualTo(new Vote(9, ""));
     }
@@ -122,7 +122,7 @@ class VoteRepairTest {
         new SyntheticRaftLog(group, 0, List.of(5, 5, 5));
         copied(new Vote(7, "n2"));
         Files.write(VoteFiles.vote(current()), new byte[0]);
-        mark = new DurableMarkContent.At(new EntryId(3, 20));
+        mark = new DurableMarkContent.At(new EntryPosition(3, 20));
 
         assertThat(reason(decide())).contains("knows entry 20");
     }

@@ -62,11 +62,11 @@ class EntrySizesTest {
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf(bytes));
     }
 
-    private static ReplicatedStateMachine machine(int longestCommandBytes) {
+    private static ReplicatedStateMachine machine(int maxCommandBytes) {
         return new ReplicatedStateMachine() {
             @Override
-            public int longestCommandBytes() {
-                return longestCommandBytes;
+            public int maxCommandBytes() {
+                return maxCommandBytes;
             }
 
             @Override

@@ -137,7 +137,7 @@ class RaftHostTest {
 
                 assertThat(host.peers().unreachable(first, Optional.of(now.address())))
                         .isEmpty();
-                assertThat(host.peers().look(GROUP, first)).isEqualTo(RemoteGroupState.ABSENT);
+                assertThat(host.peers().probe(GROUP, first)).isEqualTo(RemoteGroupState.ABSENT);
             }
             try (RaftHost back = start(first)) {
                 assertThat(host.peers().unreachable(first, Optional.empty())).isPresent();
@@ -209,7 +209,7 @@ class RaftHostTest {
     }
 
     /** Replies with the command itself. */
-    private record Echo(int longestCommandBytes) implements ReplicatedStateMachine {
+    private record Echo(int maxCommandBytes) implements ReplicatedStateMachine {
         @Override
         public ByteBuffer apply(EntryPosition position, ByteBuffer command) {
             return command.duplicate();

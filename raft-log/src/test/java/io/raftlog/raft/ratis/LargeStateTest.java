@@ -90,9 +90,9 @@ class LargeStateTest {
 
     @Test
     void aLargeStateArrivesWholeAndDoesNotDisturbOtherCalls() {
-        CompletableFuture<Optional<ByteBuffer>> pending = client.askState(BLOCKED, 2, DEADLINE);
+        CompletableFuture<Optional<ByteBuffer>> pending = client.fetchState(BLOCKED, 2, DEADLINE);
 
-        assertThat(client.askState(LARGE, 2, DEADLINE)).succeedsWithin(DEADLINE).isEqualTo(Optional.of(large));
+        assertThat(client.fetchState(LARGE, 2, DEADLINE)).succeedsWithin(DEADLINE).isEqualTo(Optional.of(large));
 
         assertThat(pending).isNotDone();
         release.countDown();

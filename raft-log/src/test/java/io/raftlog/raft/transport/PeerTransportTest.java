@@ -134,7 +134,7 @@ class PeerTransportTest {
                 PeerTransport asking = transportOf("n1", new CompletableFuture<>())) {
             listener.setSoTimeout(10_000);
             RaftPeer asked = n2At((InetSocketAddress) listener.getLocalSocketAddress());
-            Thread election = new Thread(() -> asking.askState(asked, ByteString.EMPTY));
+            Thread election = new Thread(() -> asking.fetchState(asked, ByteString.EMPTY));
             election.start();
 
             try (Socket connection = listener.accept()) {
@@ -166,7 +166,7 @@ class PeerTransportTest {
 
     private static CompletableFuture<ByteString> askForState(PeerTransport asking, ServerSocket listener) {
         RaftPeer asked = n2At((InetSocketAddress) listener.getLocalSocketAddress());
-        return CompletableFuture.supplyAsync(() -> asking.askState(asked, ByteString.copyFromUtf8("state?")))
+        return CompletableFuture.supplyAsync(() -> asking.fetchState(asked, ByteString.copyFromUtf8("state?")))
                 .thenCompose(answer -> answer);
     }
 

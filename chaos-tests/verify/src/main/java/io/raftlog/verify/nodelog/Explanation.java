@@ -58,7 +58,7 @@ enum Explanation {
     DAMAGE_FOUND_BY_READING(
             "i.r.b.storage.ReplicaScrubber",
             "the replica of \\S+ on this node is damaged: (\\S+\\.log at byte \\d+: .*"
-                    + "|another batch than the Raft log speaks of stands at offset \\d+ of \\S+)",
+                    + "|the batch at offset \\d+ of \\S+ does not match its Raft entry)",
             "",
             "",
             Cause.CHANGED_BIT),

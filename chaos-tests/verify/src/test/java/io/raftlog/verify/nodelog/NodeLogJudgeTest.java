@@ -29,7 +29,7 @@ class NodeLogJudgeTest {
             entry(Explanation.DISK_FAILED, """
             2026-11-21T03:41:36.394Z ERROR [raftlog-halt] i.r.broker.halt.NotedHalt: this node stops: flush up to entry 1287 failed
             java.io.UncheckedIOException: java.io.IOException: Input/output error
-            	at io.raftlog.partition.ReplaceableFiles.use(ReplaceableFiles.java:40)
+            	at io.raftlog.partition.PartitionStateMachine.withFiles(PartitionStateMachine.java:40)
             Caused by: java.io.IOException: Input/output error
             	at java.base/sun.nio.ch.FileDispatcherImpl.force0(Native Method)
             	... 13 common frames omitted
@@ -179,7 +179,7 @@ class NodeLogJudgeTest {
     void damageIsExplainedAlsoWhereItWasFoundForAMemberThatLags() {
         LogRecord record = only("""
             2026-11-21T03:41:40.672Z ERROR [replica-scrub] i.r.b.storage.ReplicaScrubber: the replica of verify/1 on this \
-            node is damaged: another batch than the Raft log speaks of stands at offset 1400 of /n/data/partitions/224b
+            node is damaged: the batch at offset 1400 of /n/data/partitions/224b does not match its Raft entry
             """);
 
         assertThat(judge(FaultKind.BIT_ROT).explanation(record)).contains(Explanation.DAMAGE_FOUND_BY_READING);

@@ -69,7 +69,7 @@ public record HostGroups(RaftHost host, NodeAddress ownAddress, IntPredicate isR
 
     @Override
     public boolean isOpenOn(UUID groupId, RaftMember node) {
-        RemoteGroupState seen = host.peers().look(groupId, node);
+        RemoteGroupState seen = host.peers().probe(groupId, node);
         return seen == RemoteGroupState.EMPTY || seen == RemoteGroupState.WRITTEN;
     }
 
@@ -80,7 +80,7 @@ public record HostGroups(RaftHost host, NodeAddress ownAddress, IntPredicate isR
 
     @Override
     public CompletableFuture<Void> resign(UUID groupId) {
-        return host.resign(groupId);
+        return host.stepDown(groupId);
     }
 
     @Override

@@ -175,7 +175,7 @@ final class SeedStream implements StreamObserver<SeedRequest> {
         files.begin(request.getName(), request.getHeldBytes(), request.getHeldCrc32C());
         while (!files.atEnd() && awaitReady()) {
             SeedChunk chunk = files.next();
-            TimeUnit.NANOSECONDS.sleep(throttle.take(chunk.bytes().remaining()));
+            TimeUnit.NANOSECONDS.sleep(throttle.reserve(chunk.bytes().remaining()));
             respond(SeedResponse.newBuilder()
                     .setChunk(io.raftlog.protocol.v1.SeedChunk.newBuilder()
                             .setPosition(chunk.position())
