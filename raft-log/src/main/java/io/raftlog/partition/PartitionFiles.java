@@ -84,7 +84,8 @@ final class PartitionFiles implements ReplicaFiles {
             long offset = append.baseOffset();
             for (BatchMeta expected : append.batches()) {
                 if (!found.hasNext() || !matches(expected, offset, found.next())) {
-                    throw new DamagedEntryException("the batch at offset " + offset + " of " + log.directory() + " does not match its Raft entry");
+                    throw new DamagedEntryException("the batch at offset " + offset + " of " + log.directory()
+                            + " does not match its Raft entry");
                 }
                 offset += expected.count();
             }

@@ -94,16 +94,14 @@ public final class PartitionReplica implements LocalPartition {
     private final PartitionId id;
     private final PartitionStateMachine machine;
     private final LogMaintainer maintainer;
-    
 
-/** The log that {@link #verify} read last. */
+    /** The log that {@link #verify} read last. */
     private volatile @Nullable PartitionLog verified;
 
     private PartitionReplica(PartitionId id, PartitionStateMachine machine) {
         this.id = id;
         this.machine = machine;
         this.maintainer = new LogMaintainer(id, machine, this::advanceLogStart, machine::firstReplicatedOffset);
-        
     }
 
     /**
@@ -152,8 +150,6 @@ public final class PartitionReplica implements LocalPartition {
     public LogMaintainer maintainer() {
         return maintainer;
     }
-
-    
 
     @Override
     public PartitionId id() {

@@ -102,9 +102,13 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     /** The applied state. A seed replaces it, so callers must not keep the result. */
-    AppliedCommands applied() { return files.applied(); }
+    AppliedCommands applied() {
+        return files.applied();
+    }
 
-    long logStartOffset() { return applied().logStartOffset(); }
+    long logStartOffset() {
+        return applied().logStartOffset();
+    }
 
     /**
      * Base offset of the oldest entry that the Raft log may still hold; bytes from there on may be read for followers.
@@ -265,7 +269,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     @Override
     public Optional<Checkpoint> checkpoint() {
-        OpenFiles current = files; return current.applied().checkpoint().map(state -> new PendingCheckpoint(current, state));
+        OpenFiles current = files;
+        return current.applied().checkpoint().map(state -> new PendingCheckpoint(current, state));
     }
 
     @Override
@@ -306,12 +311,20 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         if (seed == null) {
             throw new IllegalStateException("partition " + id + " has no seed");
         }
-        filesLock.writeLock().lock(); try { files.log().close();
-  OpenFiles installed = seed.install(files.applied().nextOffset());
-  seededThrough = installed.applied().position().orElseThrow().index(); damage = null;
-  highWatermark.advance(installed.applied().nextOffset());
-  lastStableOffset.advance(installed.applied().lastStableOffset());
-  files = installed; } catch (IOException e) { throw new UncheckedIOException(e); } finally { filesLock.writeLock().unlock(); }
+        filesLock.writeLock().lock();
+        try {
+            files.log().close();
+            OpenFiles installed = seed.install(files.applied().nextOffset());
+            seededThrough = installed.applied().position().orElseThrow().index();
+            damage = null;
+            highWatermark.advance(installed.applied().nextOffset());
+            lastStableOffset.advance(installed.applied().lastStableOffset());
+            files = installed;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } finally {
+            filesLock.writeLock().unlock();
+        }
         LOG.info("partition {} was seeded from another node up to offset {}", id, highWatermark.offset());
     }
 
@@ -378,21 +391,30 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         }
     }
 
-    private interface FilesAction { void run(OpenFiles current) throws IOException; }
+    private interface FilesAction {
+        void run(OpenFiles current) throws IOException;
+    }
 
     /** Runs an action that writes the files or needs them unchanged. No seed is installed meanwhile. */
-    private void withFiles(FilesAction action) { filesLock.readLock().lock(); try { action.run(files); } catch (IOException e) { throw new UncheckedIOException(e); } finally { filesLock.readLock().unlock(); } }
+    private void withFiles(FilesAction action) {
+        filesLock.readLock().lock();
+        try {
+            action.run(files);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } finally {
+            filesLock.readLock().unlock();
+        }
+    }
 
     /** The write order is segments, indexes, checkpoint, because the checkpoint relies on the other two. */
     private final class PendingCheckpoint implements Checkpoint {
         private final OpenFiles source;
         private final PartitionCheckpoint state;
-        
 
         PendingCheckpoint(OpenFiles source, PartitionCheckpoint state) {
             this.source = source;
             this.state = state;
-            
         }
 
         @Override

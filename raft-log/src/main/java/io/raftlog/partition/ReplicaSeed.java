@@ -32,8 +32,8 @@ final class ReplicaSeed implements Closeable {
     ReplicaSeed(PartitionId id, Path directory, LogSettings settings, PartitionReplica.Seeds seeds) {
         this.directory = directory;
         this.settings = settings;
-        this.seeding =
-                new ReplicaSeeding(id.asUuid(), directory, seeds.source(), seeds.space(), seeds.executor(), this::check);
+        this.seeding = new ReplicaSeeding(
+                id.asUuid(), directory, seeds.source(), seeds.space(), seeds.executor(), this::check);
     }
 
     /** See {@link ReplicaSeeding#ready}. */

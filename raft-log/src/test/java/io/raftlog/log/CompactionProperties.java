@@ -6,10 +6,9 @@ import io.raftlog.log.KeyedLog.Entry;
 import io.raftlog.log.compaction.CleaningResult;
 import io.raftlog.log.compaction.KeyOffsets;
 import io.raftlog.log.compaction.LogCleaner;
-import io.raftlog.log.disk.ForgetfulDisk;
+import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.record.CompressionCodec;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -72,13 +71,14 @@ class CompactionProperties {
             scenario.append();
         }
         scenario.cleanEverything();
-        Map<Path, ByteBuffer> once = scenario.disk.contents();
+        Map<Path, byte[]> once = scenario.disk.files();
 
         scenario.cleanEverything();
 
         // Two segments that became small may now be merged.
-        if (scenario.disk.contents().keySet().equals(once.keySet())) {
-            assertThat(scenario.disk.contents()).isEqualTo(once);
+        if (scenario.disk.files().keySet().equals(once.keySet())) {
+            once.forEach(
+                    (file, bytes) -> assertThat(scenario.disk.contentOf(file)).isEqualTo(bytes));
         }
         scenario.check();
     }
@@ -87,7 +87,7 @@ class CompactionProperties {
         private final Random random;
         private final LogSettings settings;
         private final LogCleaner cleaner;
-        private final ForgetfulDisk disk = new ForgetfulDisk();
+        private final SimulatedDisk disk = new SimulatedDisk();
         private final List<Entry> model = new ArrayList<>();
         /** The time of the first compaction that could have read the tombstone at an offset. */
         private final Map<Long, Long> firstMet = new HashMap<>();
@@ -170,7 +170,7 @@ class CompactionProperties {
             try {
                 cleanEverything();
                 disk.crashAfter(Integer.MAX_VALUE);
-            } catch (ForgetfulDisk.CrashedException e) {
+            } catch (SimulatedDisk.CrashedException e) {
                 // The simulated power cut.
             }
             crash();
@@ -181,7 +181,7 @@ class CompactionProperties {
             try {
                 log = PartitionLog.open(DIRECTORY, settings, disk);
                 disk.crashAfter(Integer.MAX_VALUE);
-            } catch (ForgetfulDisk.CrashedException e) {
+            } catch (SimulatedDisk.CrashedException e) {
                 crash();
                 log = PartitionLog.open(DIRECTORY, settings, disk);
             }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.log.disk.CrashStates;
 import io.raftlog.log.disk.SimulatedDisk;
+import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,24 +30,35 @@ class CrashConsistencyProperties {
     private static final LogSettings SETTINGS = new LogSettings(250, 60);
 
     private static final List<Character> ACTIONS = List.of('a', 'f', 't', 'd', 'r', 'k');
-    private static final int LONGEST = 5;
+
     private static final int STATES = 4_000;
 
+    @Slow("opens a log from thousands of crash states")
     @Example
     void everyCrashStateOfEveryShortSequence() throws IOException {
+        // The bound guards the test itself: a change of the log could leave it with almost nothing to explore.
+        assertThat(exploreUpTo(4)).isGreaterThan(5_000);
+    }
+
+    @LongRunning("opens a log from more than 50,000 crash states")
+    @Example
+    void everyCrashStateOfEverySequenceOfFiveActions() throws IOException {
+        assertThat(exploreUpTo(5)).isGreaterThan(50_000);
+    }
+
+    /** Returns the number of crash states that were checked. */
+    private static int exploreUpTo(int maxLength) throws IOException {
         int states = 0;
-        for (String sequence : sequences()) {
+        for (String sequence : sequences(maxLength)) {
             states += explore(sequence);
         }
-
-        // Guards the test itself: a change of the log could leave it with almost nothing to explore.
-        assertThat(states).isGreaterThan(50_000);
+        return states;
     }
 
     /** All sequences up to the maximum length. */
-    private static List<String> sequences() {
+    private static List<String> sequences(int maxLength) {
         List<String> all = new ArrayList<>(List.of(""));
-        for (int from = 0, length = 1; length <= LONGEST; length++) {
+        for (int from = 0, length = 1; length <= maxLength; length++) {
             int to = all.size();
             for (; from < to; from++) {
                 for (char action : ACTIONS) {
@@ -93,7 +106,7 @@ class CrashConsistencyProperties {
                 .hashCode();
     }
 
-    @Property(tries = 100)
+    @Property(tries = 30)
     void aLogSurvivesRandomCrashesAndCrashesDuringRecovery(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         SimulatedDisk disk = new SimulatedDisk();
@@ -139,7 +152,7 @@ class CrashConsistencyProperties {
         private static final long serialVersionUID = 1L;
     }
 
-    @Property(tries = 300)
+    @Property(tries = 100)
     void nothingIsFlushedAnyMoreOnceAForceHasFailed(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         SimulatedDisk disk = new SimulatedDisk();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.log.Batches.Batch;
-import io.raftlog.log.disk.ForgetfulDisk;
+import io.raftlog.log.disk.SimulatedDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ class CrashProperties {
             @ForAll long seed, @ForAll @IntRange(max = 120) int operations, @ForAll boolean unforcedIsAllLost)
             throws IOException {
         Random random = new Random(seed);
-        ForgetfulDisk disk = new ForgetfulDisk();
+        SimulatedDisk disk = new SimulatedDisk();
         Writer writer = new Writer(random, PartitionLog.open(DIRECTORY, SETTINGS, disk));
         disk.crashAfter(operations);
 
@@ -46,12 +46,12 @@ class CrashProperties {
 
     @Example
     void aFailedForceFailsTheFlushAndEverythingAfterIt() throws IOException {
-        ForgetfulDisk disk = new ForgetfulDisk();
+        SimulatedDisk disk = new SimulatedDisk();
         PartitionLog log = PartitionLog.open(DIRECTORY, SETTINGS, disk);
         Batches.appendSingly(log, 1, 10);
-        disk.failForces();
+        disk.failNextForce();
 
-        assertThatThrownBy(log::flush).isInstanceOf(IOException.class).hasMessageContaining("force failed");
+        assertThatThrownBy(log::flush).isInstanceOf(IOException.class).hasMessageMatching("force of .* failed");
 
         assertThatThrownBy(log::flush).isInstanceOf(IOException.class).hasMessageContaining("failed before");
         assertThatThrownBy(() -> Batches.appendSingly(log, 1, 10))
@@ -62,7 +62,7 @@ class CrashProperties {
 
     @Example
     void whatWasNotFlushedMayBeLost() throws IOException {
-        ForgetfulDisk disk = new ForgetfulDisk();
+        SimulatedDisk disk = new SimulatedDisk();
         PartitionLog log = PartitionLog.open(DIRECTORY, SETTINGS, disk);
         Batches.appendSingly(log, 1, 10);
         log.flush();
@@ -98,7 +98,7 @@ class CrashProperties {
                         default -> append();
                     }
                 }
-            } catch (ForgetfulDisk.CrashedException e) {
+            } catch (SimulatedDisk.CrashedException e) {
                 // The simulated power cut.
             }
         }

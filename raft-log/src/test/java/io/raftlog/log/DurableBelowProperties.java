@@ -5,11 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.log.Batches.Batch;
 import io.raftlog.log.disk.CorruptLogException;
-import io.raftlog.log.disk.Disk;
-import io.raftlog.log.disk.DiskFile;
-import io.raftlog.log.disk.ForgetfulDisk;
+import io.raftlog.log.disk.SimulatedDisk;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -26,12 +23,12 @@ class DurableBelowProperties {
     private static final Path DIRECTORY = Path.of("/partition");
     private static final LogSettings SETTINGS = new LogSettings(20_000, 300);
 
-    private ForgetfulDisk disk = new ForgetfulDisk();
+    private SimulatedDisk disk = new SimulatedDisk();
     private List<Batch> batches = new ArrayList<>();
 
     @BeforeTry
     void onAnEmptyDisk() {
-        disk = new ForgetfulDisk();
+        disk = new SimulatedDisk();
         batches = new ArrayList<>();
     }
 
@@ -85,19 +82,18 @@ class DurableBelowProperties {
 
     @Example
     void durableBatchesAreNotReadAgain() throws IOException {
-        CountingDisk counting = new CountingDisk(disk);
-        PartitionLog log = PartitionLog.open(DIRECTORY, new LogSettings(1 << 20, 4096), counting);
+
+        PartitionLog log = PartitionLog.open(DIRECTORY, new LogSettings(1 << 20, 4096), disk);
         Batches.appendSingly(log, 500, 1_000);
         log.flush();
         log.saveIndexesBelow(log.endOffset());
-        counting.syncDirectory(DIRECTORY);
-        long before = counting.bytesRead;
+        disk.syncDirectory(DIRECTORY);
+        long before = disk.bytesRead();
 
-        PartitionLog.open(
-                DIRECTORY, new LogSettings(1 << 20, 4096), counting, new CheckpointedExtent(0, log.endOffset()));
+        PartitionLog.open(DIRECTORY, new LogSettings(1 << 20, 4096), disk, new CheckpointedExtent(0, log.endOffset()));
 
         assertThat(log.sizeBytes()).isGreaterThan(500_000);
-        assertThat(counting.bytesRead - before).isLessThan(20_000);
+        assertThat(disk.bytesRead() - before).isLessThan(20_000);
     }
 
     @Example
@@ -136,86 +132,5 @@ class DurableBelowProperties {
 
         assertThat(opened.endOffset()).isEqualTo(7);
         assertThat(opened.recovery().tailCut()).isPresent();
-    }
-
-    /** Forwards all calls and counts the bytes read. */
-    private static final class CountingDisk implements Disk {
-        private final Disk disk;
-        private long bytesRead;
-
-        CountingDisk(Disk disk) {
-            this.disk = disk;
-        }
-
-        @Override
-        public void createDirectories(Path directory) throws IOException {
-            disk.createDirectories(directory);
-        }
-
-        @Override
-        public List<String> list(Path directory) throws IOException {
-            return disk.list(directory);
-        }
-
-        @Override
-        public DiskFile create(Path file) throws IOException {
-            return counting(disk.create(file));
-        }
-
-        @Override
-        public DiskFile open(Path file) throws IOException {
-            return counting(disk.open(file));
-        }
-
-        @Override
-        public void rename(Path from, Path to) throws IOException {
-            disk.rename(from, to);
-        }
-
-        @Override
-        public void delete(Path file) throws IOException {
-            disk.delete(file);
-        }
-
-        @Override
-        public void syncDirectory(Path directory) throws IOException {
-            disk.syncDirectory(directory);
-        }
-
-        private DiskFile counting(DiskFile file) {
-            return new DiskFile() {
-                @Override
-                public long size() throws IOException {
-                    return file.size();
-                }
-
-                @Override
-                public void write(List<ByteBuffer> buffers, long position) throws IOException {
-                    file.write(buffers, position);
-                }
-
-                @Override
-                public int read(ByteBuffer target, long position) throws IOException {
-                    int count = file.read(target, position);
-                    bytesRead += count;
-                    return count;
-                }
-
-                @Override
-                public void force() throws IOException {
-                    file.force();
-                }
-
-                @Override
-                public void truncate(long size) throws IOException {
-                    file.truncate(size);
-                }
-
-                @Override
-                public void close() throws IOException {
-                    file.close();
-                }
-            };
-        }
     }
 }

@@ -7,7 +7,7 @@ import io.raftlog.hostile.Garbled;
 import io.raftlog.log.Batches.Batch;
 import io.raftlog.log.disk.ChecksummedFile;
 import io.raftlog.log.disk.CorruptLogException;
-import io.raftlog.log.disk.ForgetfulDisk;
+import io.raftlog.log.disk.SimulatedDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ class HostileIndexProperties {
     private static final Map<Path, byte[]> FILES = new HashMap<>();
 
     static {
-        ForgetfulDisk disk = new ForgetfulDisk();
+        SimulatedDisk disk = new SimulatedDisk();
         Random random = new Random(5);
         try (PartitionLog log = PartitionLog.open(DIRECTORY, SETTINGS, disk)) {
             for (int i = 0; i < 100; i++) {
@@ -51,7 +51,7 @@ class HostileIndexProperties {
         } catch (IOException e) {
             throw new AssertionError(e);
         }
-        disk.contents().forEach((file, bytes) -> FILES.put(file, Batches.bytesOf(bytes)));
+        FILES.putAll(disk.files());
     }
 
     @Property(tries = 150)
@@ -97,7 +97,7 @@ class HostileIndexProperties {
         }
     }
 
-    private static void assertThatAllIsFound(ForgetfulDisk disk, boolean checkpointed) throws IOException {
+    private static void assertThatAllIsFound(SimulatedDisk disk, boolean checkpointed) throws IOException {
         long end = BATCHES.get(BATCHES.size() - 1).span().nextOffset();
         try (PartitionLog log =
                 PartitionLog.open(DIRECTORY, SETTINGS, disk, new CheckpointedExtent(0, checkpointed ? end : 0))) {
@@ -119,7 +119,7 @@ class HostileIndexProperties {
     @Example
     void anIndexLongerThanItsSegmentIsNotReadIntoMemory() throws IOException {
         Path index = new SegmentFiles(DIRECTORY, 0).offsetIndex();
-        ForgetfulDisk disk = diskWith(index, new byte[20_000_000]);
+        SimulatedDisk disk = diskWith(index, new byte[20_000_000]);
 
         try (PartitionLog log = PartitionLog.open(DIRECTORY, SETTINGS, disk)) {
             assertThat(log.recovery().rebuiltIndexes()).contains(index);
@@ -130,7 +130,7 @@ class HostileIndexProperties {
     @Example
     void readingAChecksummedFileNeedsNoMoreMemoryThanItsSize() {
         Path path = DIRECTORY.resolve("guarded");
-        ForgetfulDisk disk = diskWith(
+        SimulatedDisk disk = diskWith(
                 path,
                 ByteBuffer.allocate(30)
                         .putInt(42)
@@ -143,8 +143,8 @@ class HostileIndexProperties {
                 .hasMessageContaining(path + " at byte 4");
     }
 
-    private static ForgetfulDisk diskWith(Path changed, byte[] bytes) {
-        ForgetfulDisk disk = new ForgetfulDisk();
+    private static SimulatedDisk diskWith(Path changed, byte[] bytes) {
+        SimulatedDisk disk = new SimulatedDisk();
         disk.createDirectories(DIRECTORY);
         FILES.forEach(disk::place);
         disk.place(changed, bytes);

@@ -9,8 +9,8 @@ import io.raftlog.log.compaction.CleaningResult;
 import io.raftlog.log.compaction.KeyOffsets;
 import io.raftlog.log.compaction.LogCleaner;
 import io.raftlog.log.disk.CorruptLogException;
-import io.raftlog.log.disk.ForgetfulDisk;
 import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
@@ -32,7 +32,7 @@ class LogCleanerTest {
     private static final LogSettings SETTINGS = new LogSettings(1_000, 100);
 
     private final Path directory = Path.of("/partition");
-    private final ForgetfulDisk disk = new ForgetfulDisk();
+    private final SimulatedDisk disk = new SimulatedDisk();
     private final LogCleaner cleaner = new LogCleaner(100 * KeyOffsets.BYTES_PER_SLOT, bytes -> true);
 
     @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.log.Batches.Batch;
-import io.raftlog.log.disk.ForgetfulDisk;
+import io.raftlog.log.disk.SimulatedDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -38,7 +38,7 @@ class PartitionLogModelProperties {
     private static final class Scenario {
         private final SplittableRandom random;
         private final LogSettings settings;
-        private final ForgetfulDisk disk = new ForgetfulDisk();
+        private final SimulatedDisk disk = new SimulatedDisk();
         private final List<Batch> model = new ArrayList<>();
         private long end;
         private PartitionLog log;

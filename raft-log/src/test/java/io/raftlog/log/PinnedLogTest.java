@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftlog.log.disk.CorruptLogException;
-import io.raftlog.log.disk.ForgetfulDisk;
 import io.raftlog.log.disk.IoThrottle;
+import io.raftlog.log.disk.SimulatedDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ class PinnedLogTest {
     private static final int EPOCH_AT = 12;
 
     private final Path directory = Path.of("/partition");
-    private final ForgetfulDisk disk = new ForgetfulDisk();
+    private final SimulatedDisk disk = new SimulatedDisk();
     private long end;
 
     @BeforeEach

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.log.Batches.Batch;
 import io.raftlog.log.disk.CorruptLogException;
-import io.raftlog.log.disk.ForgetfulDisk;
+import io.raftlog.log.disk.SimulatedDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -18,7 +18,7 @@ class RecoveryTest {
     private static final LogSettings SETTINGS = new LogSettings(1_500, 300);
 
     private final Path directory = Path.of("/partition");
-    private final ForgetfulDisk disk = new ForgetfulDisk();
+    private final SimulatedDisk disk = new SimulatedDisk();
     private List<Batch> batches = List.of();
     private Path last = Path.of("");
 
@@ -234,9 +234,9 @@ class RecoveryTest {
         try (PartitionLog log = PartitionLog.open(directory, SETTINGS, disk)) {
             assertThat(log.recovery().removedFiles()).containsExactlyInAnyOrder(temporary, orphan);
         }
-        assertThat(disk.holds(temporary)).isFalse();
-        assertThat(disk.holds(orphan)).isFalse();
-        assertThat(disk.holds(foreign)).isTrue();
+        assertThat(disk.exists(temporary)).isFalse();
+        assertThat(disk.exists(orphan)).isFalse();
+        assertThat(disk.exists(foreign)).isTrue();
     }
 
     private int sizeOfBatch() {

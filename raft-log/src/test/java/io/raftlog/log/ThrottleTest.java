@@ -1,8 +1,8 @@
 package io.raftlog.log;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.common.DaemonThreads;
 import java.time.Duration;

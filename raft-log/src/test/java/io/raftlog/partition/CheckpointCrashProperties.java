@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.format.Format;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.PartitionLog;
-import io.raftlog.log.disk.ForgetfulDisk;
+import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
@@ -61,7 +61,7 @@ class CheckpointCrashProperties {
 
     private static final class Replica {
         private final Random random;
-        private final ForgetfulDisk disk = new ForgetfulDisk();
+        private final SimulatedDisk disk = new SimulatedDisk();
         private final PartitionId id = new PartitionId(PartitionId.toTopicId(UUID.randomUUID()), 0);
         /** By index; without purged entries. */
         private final NavigableMap<Long, Entry> raftLog = new TreeMap<>();
@@ -111,10 +111,10 @@ class CheckpointCrashProperties {
                         default -> append();
                     }
                 }
-            } catch (ForgetfulDisk.CrashedException e) {
+            } catch (SimulatedDisk.CrashedException e) {
                 // The simulated power cut.
             } catch (UncheckedIOException e) {
-                assertThat(e).hasCauseInstanceOf(ForgetfulDisk.CrashedException.class);
+                assertThat(e).hasCauseInstanceOf(SimulatedDisk.CrashedException.class);
             }
         }
 

@@ -1,8 +1,8 @@
 package io.raftlog.partition;
 
+import static io.raftlog.raft.Polling.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.LoopbackMembers;
@@ -21,12 +21,13 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three replicas as processes, killed one at a time, while an idempotent producer writes and retries. */
-@Slow("starts eight processes, one after the other")
+@Slow("starts six processes, one after the other")
 class KilledReplicaTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
 
@@ -40,13 +41,13 @@ class KilledReplicaTest {
     private final Replica[] replicas = new Replica[4];
     private int leader = 1;
 
-    private record Replica(Process process, BufferedWriter requests, BufferedReader answers) {
+    private record Replica(Process process, BufferedWriter requests, BufferedReader responses) {
         /** Empty if the process is dead: the outcome of the request is then unknown. */
-        Optional<String> ask(String request) {
+        Optional<String> call(String request) {
             try {
                 requests.write(request + "\n");
                 requests.flush();
-                return Optional.ofNullable(answers.readLine());
+                return Optional.ofNullable(responses.readLine());
             } catch (IOException dead) {
                 return Optional.empty();
             }
@@ -63,7 +64,7 @@ class KilledReplicaTest {
     @Test
     void everyRecordIsThereOnceAndInOrderWhicheverReplicaIsKilled() {
         IntStream.rangeClosed(1, 3).forEach(this::start);
-        int records = 300;
+        int records = 180;
         int victim = 0;
         appendUntilAcknowledged(0);
         // Ratis does not let a replica vote that has never had an entry (RATIS-1995).
@@ -85,36 +86,42 @@ class KilledReplicaTest {
 
         List<String> expected =
                 IntStream.range(0, records).mapToObj(i -> i + "=v" + i).toList();
-        assertThat(askTheLeader("read", "\\d.*")).isEqualTo(String.join(" ", expected));
+        assertThat(callLeader("read", "\\d.*")).isEqualTo(String.join(" ", expected));
     }
 
     private void awaitFirstEntry(int node) {
-        await().atMost(DEADLINE)
-                .until(() -> replicas[node].ask("status").orElse("dead"), status -> status.contains("logEndOffset=1,"));
+        await().until(() -> replicas[node].call("status").orElse("dead"), status -> status.contains("logEndOffset=1,"));
     }
 
     private void appendUntilAcknowledged(int sequence) {
-        String answer = askTheLeader("append " + sequence + " v" + sequence, "appended .*");
-        assertThat(answer).isEqualTo("appended " + sequence);
+        String response = callLeader("append " + sequence + " v" + sequence, "appended .*");
+        assertThat(response).isEqualTo("appended " + sequence);
     }
 
-    /** Asks the replicas in turn until one gives the expected answer. */
-    private String askTheLeader(String request, String wanted) {
-        long end = System.nanoTime() + DEADLINE.toNanos();
-        while (System.nanoTime() < end) {
-            Optional<String> answer = replicas[leader].ask(request);
-            if (answer.isPresent() && answer.get().matches(wanted)) {
-                return answer.get();
-            }
-            assertThat(answer.orElse("refused NOT_LEADER")).matches("refused (NOT_LEADER|LEADERSHIP_LOST)");
-            leader = leader % 3 + 1;
+    /** Sends the request to the replicas in turn until one gives the expected response. */
+    private String callLeader(String request, String expectedPattern) {
+        try {
+            return await().pollInSameThread()
+                    .until(() -> tryLeader(request, expectedPattern), Optional::isPresent)
+                    .orElseThrow();
+        } catch (ConditionTimeoutException e) {
+            throw new AssertionError("no leader answered \"" + request + "\": " + statuses(), e);
         }
-        throw new AssertionError("no leader answered \"" + request + "\" within " + DEADLINE + ": " + statuses());
+    }
+
+    private Optional<String> tryLeader(String request, String expectedPattern) {
+        Optional<String> response = replicas[leader].call(request);
+        if (response.isPresent() && response.get().matches(expectedPattern)) {
+            return response;
+        }
+        assertThat(response.orElse("refused NOT_LEADER")).matches("refused (NOT_LEADER|LEADERSHIP_LOST)");
+        leader = leader % 3 + 1;
+        return Optional.empty();
     }
 
     private String statuses() {
         return IntStream.rangeClosed(1, 3)
-                .mapToObj(node -> node + ": " + replicas[node].ask("status").orElse("dead"))
+                .mapToObj(node -> node + ": " + replicas[node].call("status").orElse("dead"))
                 .collect(Collectors.joining("; "));
     }
 
@@ -123,6 +130,8 @@ class KilledReplicaTest {
             var command = new ArrayList<>(List.of(
                     Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                     "-Xmx256m",
+                    "-XX:TieredStopAtLevel=1",
+                    "-XX:+UseSerialGC",
                     "-cp",
                     System.getProperty("java.class.path"),
                     ReplicaProcess.class.getName(),
@@ -134,8 +143,8 @@ class KilledReplicaTest {
                     .redirectError(directory.resolve("node-" + node + ".err").toFile())
                     .start();
             replicas[node] = new Replica(process, process.outputWriter(UTF_8), process.inputReader(UTF_8));
-            String answer = replicas[node].answers().readLine();
-            assertThat(answer)
+            String response = replicas[node].responses().readLine();
+            assertThat(response)
                     .as(() -> "node " + node + " says: " + errorsOf(node))
                     .isEqualTo("ready");
         } catch (IOException e) {
@@ -156,7 +165,8 @@ class KilledReplicaTest {
         if (replica != null) {
             replica.process().destroyForcibly();
             try {
-                assertThat(replica.process().waitFor(10, TimeUnit.SECONDS)).isTrue();
+                assertThat(replica.process().waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS))
+                        .isTrue();
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

@@ -1,7 +1,7 @@
 package io.raftlog.partition;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.disk.LocalDisk;
@@ -34,7 +34,8 @@ class LeaderTermsTest {
     void open() throws IOException {
         files = OpenFiles.open(directory, new LogSettings(1 << 20, 4096), new LocalDisk());
         terms = new LeaderTerms(
-                new PartitionId(PartitionId.toTopicId(UUID.randomUUID()), 0), () -> files,
+                new PartitionId(PartitionId.toTopicId(UUID.randomUUID()), 0),
+                () -> files,
                 highWatermark::wakeAll,
                 new PartitionLeader.Limits(1 << 20, 2, Integer.MAX_VALUE),
                 Runnable::run,

@@ -1,7 +1,7 @@
 package io.raftlog.partition;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.format.Format;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
@@ -124,11 +124,12 @@ class PartitionLeaderTest {
         var second = busy.append(List.of(Batches.of("b"))).get(0);
         assertThat(group.held).isEmpty();
         clock.addAndGet(ProposalPacer.LONGEST_REST_NANOS);
-        await().atMost(DEADLINE).until(() -> !group.held.isEmpty());
+        await().until(() -> !group.held.isEmpty());
         group.commitNext();
 
-        assertThat(first).isCompletedWithValue(appended(100));
-        assertThat(second).isCompletedWithValue(appended(101));
+        // The timer's thread may still be attaching its callback to the proposal.
+        assertThat(first).succeedsWithin(DEADLINE).isEqualTo(appended(100));
+        assertThat(second).succeedsWithin(DEADLINE).isEqualTo(appended(101));
     }
 
     @Test

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.client.producer.SimulatedProducer;
 import io.raftlog.client.producer.SimulatedProducer.Sent;
 import io.raftlog.client.producer.SimulatedProducer.Settled;
-import io.raftlog.log.disk.ForgetfulDisk;
+import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.protocol.ErrorCode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -141,7 +141,7 @@ final class PartitionSimulation {
             group.progress();
         } catch (UncheckedIOException e) {
             // Any node may have crashed, so it does not matter which one.
-            assertThat(e).hasCauseInstanceOf(ForgetfulDisk.CrashedException.class);
+            assertThat(e).hasCauseInstanceOf(SimulatedDisk.CrashedException.class);
             for (SimulatedReplica node : group.nodes()) {
                 crash(node);
             }
@@ -156,10 +156,10 @@ final class PartitionSimulation {
     private void doing(SimulatedReplica node, Work work) throws IOException {
         try {
             work.run();
-        } catch (ForgetfulDisk.CrashedException e) {
+        } catch (SimulatedDisk.CrashedException e) {
             crash(node);
         } catch (UncheckedIOException e) {
-            assertThat(e).hasCauseInstanceOf(ForgetfulDisk.CrashedException.class);
+            assertThat(e).hasCauseInstanceOf(SimulatedDisk.CrashedException.class);
             crash(node);
         }
     }

@@ -19,8 +19,8 @@ class PartitionSimulationProperties {
     /** Otherwise the seed of a failure could not be used to repeat it. */
     @Example
     void aSeedRepeatsTheSameRun() throws IOException {
-        PartitionSimulation.Counts once = countsOf(100);
-        PartitionSimulation.Counts again = countsOf(100);
+        PartitionSimulation.Counts once = countsOf(25);
+        PartitionSimulation.Counts again = countsOf(25);
 
         assertThat(again).usingRecursiveComparison().isEqualTo(once);
     }

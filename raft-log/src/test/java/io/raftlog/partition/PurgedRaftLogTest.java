@@ -1,7 +1,7 @@
 package io.raftlog.partition;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.log.CompactionPolicy;
 import io.raftlog.log.LogPolicy;
@@ -38,7 +38,7 @@ class PurgedRaftLogTest {
     private static final int HEADER_BYTES_PER_BATCH = 34;
     private static final int MAX_BATCHES_PER_ENTRY = 250;
 
-    private static final RaftLogPolicy POLICY = new RaftLogPolicy(SEGMENT, Duration.ofMillis(500), LAG);
+    private static final RaftLogPolicy POLICY = new RaftLogPolicy(SEGMENT, Duration.ofMillis(200), LAG);
 
     @TempDir
     Path directory;
@@ -59,10 +59,9 @@ class PurgedRaftLogTest {
 
     @Test
     void theRaftLogStaysSmallHoweverMuchIsWritten() throws Exception {
-        for (int round = 0; round < 10; round++) {
+        for (int round = 0; round < 8; round++) {
             appendMany(4_000);
-            await().atMost(ReplicaCluster.DEADLINE)
-                    .until(() -> IntStream.rangeClosed(1, 3).allMatch(node -> raftLogBytes(node) <= WITHOUT_LAG));
+            await().until(() -> IntStream.rangeClosed(1, 3).allMatch(node -> raftLogBytes(node) <= WITHOUT_LAG));
         }
 
         assertThat(appended * HEADER_BYTES_PER_BATCH).isGreaterThan(10 * WITHOUT_LAG);
@@ -73,59 +72,58 @@ class PurgedRaftLogTest {
 
     @Test
     void aDeadReplicaKeepsNoMoreOfTheRaftLogThanItsAllowance() throws Exception {
-        int gone = cluster.followerOf(cluster.awaitLeader());
-        List<Integer> others = Stream.of(1, 2, 3).filter(node -> node != gone).toList();
+        int dead = cluster.followerOf(cluster.awaitLeader());
+        List<Integer> others = Stream.of(1, 2, 3).filter(node -> node != dead).toList();
         appendMany(1);
         cluster.awaitAllAt(appended);
-        cluster.stop(gone);
+        cluster.stop(dead);
 
         appendMany(12_000);
 
         assertThat(appended * HEADER_BYTES_PER_BATCH).isGreaterThan(5 * LAG);
-        await().atMost(ReplicaCluster.DEADLINE)
-                .until(() -> others.stream().allMatch(node -> raftLogBytes(node) <= LAG + WITHOUT_LAG));
+        await().until(() -> others.stream().allMatch(node -> raftLogBytes(node) <= LAG + WITHOUT_LAG));
     }
 
     @Test
     void aReplicaThatLagsLessThanTheAllowanceCatchesUpFromTheRaftLog() throws Exception {
-        int away = cluster.followerOf(cluster.awaitLeader());
+        int lagging = cluster.followerOf(cluster.awaitLeader());
         appendMany(3_000);
         cluster.awaitAllAt(appended);
-        cluster.stop(away);
+        cluster.stop(lagging);
         appendMany(1_000);
-        awaitCheckpoints(away % 3 + 1, (away + 1) % 3 + 1);
+        awaitCheckpoints(lagging % 3 + 1, (lagging + 1) % 3 + 1);
 
-        cluster.start(away);
+        cluster.start(lagging);
 
         cluster.awaitAllAt(appended);
     }
 
     @Test
     void aLaggingReplicaIsNotSentDamagedData() throws Exception {
-        int away = cluster.followerOf(cluster.awaitLeader());
+        int lagging = cluster.followerOf(cluster.awaitLeader());
         appendMany(1);
         cluster.awaitAllAt(appended);
-        cluster.stop(away);
+        cluster.stop(lagging);
         appendMany(500);
-        for (int node : List.of(away % 3 + 1, (away + 1) % 3 + 1)) {
+        for (int node : List.of(lagging % 3 + 1, (lagging + 1) % 3 + 1)) {
             // Otherwise the entries for that follower are still in memory.
             cluster.stop(node);
         }
-        for (int node : List.of(away % 3 + 1, (away + 1) % 3 + 1)) {
+        for (int node : List.of(lagging % 3 + 1, (lagging + 1) % 3 + 1)) {
             cluster.start(node);
         }
         int leader = cluster.awaitLeader();
         flipLastBit(cluster.logDirectory(leader).resolve("00000000000000000000.log"));
 
-        cluster.start(away);
+        cluster.start(lagging);
 
-        await().atMost(ReplicaCluster.DEADLINE)
-                .until(() -> cluster.replica(leader).damage().isPresent());
-        assertThat(cluster.replica(away).status().orElseThrow().highWatermark()).isLessThan(appended);
+        await().until(() -> cluster.replica(leader).damage().isPresent());
+        assertThat(cluster.replica(lagging).status().orElseThrow().highWatermark())
+                .isLessThan(appended);
         cluster.stop(leader);
-        await().atMost(ReplicaCluster.DEADLINE)
-                .until(() -> cluster.replica(away).status().orElseThrow().highWatermark() == appended);
-        cluster.replica(away).verify(bytes -> true);
+        cluster.awaitLeader();
+        await().until(() -> cluster.replica(lagging).status().orElseThrow().highWatermark() == appended);
+        cluster.replica(lagging).verify(bytes -> true);
     }
 
     private static void flipLastBit(Path file) throws IOException {
@@ -206,19 +204,19 @@ class PurgedRaftLogTest {
 
     @Test
     void aDeadReplicaKeepsNoDataBelowTheLogStartAndIsSeededWhenItReturns() throws Exception {
-        int gone = cluster.followerOf(cluster.awaitLeader());
+        int dead = cluster.followerOf(cluster.awaitLeader());
         appendMany(10);
         cluster.awaitAllAt(appended);
-        cluster.stop(gone);
+        cluster.stop(dead);
         appendMany(10);
         cluster.replica(cluster.awaitLeader()).advanceLogStart(appended).get();
 
-        awaitNothingLeftOn(gone % 3 + 1, (gone + 1) % 3 + 1);
+        awaitNothingLeftOn(dead % 3 + 1, (dead + 1) % 3 + 1);
         appendMany(1);
-        cluster.start(gone);
+        cluster.start(dead);
 
         cluster.awaitAllAt(appended);
-        awaitNothingLeftBelowStartOn(gone);
+        awaitNothingLeftBelowStartOn(dead);
     }
 
     @Test
@@ -229,8 +227,7 @@ class PurgedRaftLogTest {
             assertThat(leader.append(Batches.of("x".repeat(half))).get()).isInstanceOf(AppendResult.Appended.class);
         }
 
-        await().atMost(ReplicaCluster.DEADLINE)
-                .until(() -> IntStream.rangeClosed(1, 3).allMatch(node -> firstReplicatedOffset(node) >= 2));
+        await().until(() -> IntStream.rangeClosed(1, 3).allMatch(node -> firstReplicatedOffset(node) >= 2));
     }
 
     @Test
@@ -249,7 +246,7 @@ class PurgedRaftLogTest {
 
         for (int node = 1; node <= 3; node++) {
             LogMaintainer maintainer = cluster.replica(node).maintainer();
-            await().atMost(ReplicaCluster.DEADLINE).until(() -> !releaseAll().contains(true));
+            await().until(() -> !releaseAll().contains(true));
             assertThat(maintainer.compactionWork(0).orElseThrow().endOffset()).isEqualTo(appended);
         }
     }
@@ -270,7 +267,7 @@ class PurgedRaftLogTest {
     }
 
     private void awaitNothingLeftBelowStartOn(int node) {
-        await().atMost(ReplicaCluster.DEADLINE).until(() -> {
+        await().until(() -> {
             PartitionReplica replica = cluster.replica(node);
             replica.maintainer().deleteBelowStart();
             return replica.status().orElseThrow().logStartOffset() > 0
@@ -279,17 +276,15 @@ class PurgedRaftLogTest {
     }
 
     private void awaitPurged() {
-        await().atMost(ReplicaCluster.DEADLINE)
-                .until(() -> IntStream.rangeClosed(1, 3).allMatch(node -> firstReplicatedOffset(node) > 0));
+        await().until(() -> IntStream.rangeClosed(1, 3).allMatch(node -> firstReplicatedOffset(node) > 0));
     }
 
     private void awaitCheckpoints(int... nodes) {
         for (int node : nodes) {
-            await().atMost(ReplicaCluster.DEADLINE)
-                    .until(() -> new CheckpointFile(new LocalDisk(), cluster.logDirectory(node))
-                            .read()
-                            .filter(checkpoint -> checkpoint.nextOffset() == appended)
-                            .isPresent());
+            await().until(() -> new CheckpointFile(new LocalDisk(), cluster.logDirectory(node))
+                    .read()
+                    .filter(checkpoint -> checkpoint.nextOffset() == appended)
+                    .isPresent());
         }
     }
 

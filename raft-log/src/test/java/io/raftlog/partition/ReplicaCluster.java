@@ -1,6 +1,7 @@
 package io.raftlog.partition;
 
-import static org.awaitility.Awaitility.await;
+import static io.raftlog.raft.Polling.await;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.FailStop;
@@ -9,40 +10,47 @@ import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.host.RaftHost;
+import io.raftlog.raft.ratis.PeerIds;
+import io.raftlog.raft.ratis.RatisGroup;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.apache.ratis.server.DivisionInfo;
 
 /**
- * One partition on three Raft servers in this JVM, each with its own directory. Servers can be stopped and started one
- * by one.
+ * One partition on three Raft servers in this JVM, which can be stopped and started one by one.
+ *
+ * <p>The election timeout is long, so that a loaded machine causes no election. To keep tests fast, this class triggers
+ * the heartbeats that carry the commit index, and the election after a leader was stopped.
  */
 final class ReplicaCluster implements AutoCloseable {
-    static final Duration DEADLINE = Duration.ofSeconds(30);
-    /** A leader without followers steps down after this time; tests that stop its followers need some of it. */
-    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
+    static final Duration DEADLINE = Duration.ofSeconds(60);
+    private static final long HEARTBEAT_INTERVAL_MS = 25;
 
     private static final PartitionReplica.Settings SETTINGS =
             new PartitionReplica.Settings(4 << 20, 4096, Integer.MAX_VALUE);
 
-    final PartitionId partition = new PartitionId(PartitionId.toTopicId(UUID.randomUUID()), 0);
+    final PartitionId partition = new PartitionId(PartitionId.toTopicId(new UUID(17, 42L << 32)), 0);
 
     private final Path directory;
     private final RaftLogPolicy raftLog;
     private final List<RaftMember> members;
-    private final Map<Integer, RaftHost> hosts = new TreeMap<>();
-    private final Map<Integer, PartitionReplica> replicas = new TreeMap<>();
+    private final Map<Integer, RaftHost> hosts = new ConcurrentSkipListMap<>();
+    private final Map<Integer, PartitionReplica> replicas = new ConcurrentSkipListMap<>();
     private final ExecutorService executor = Executors.newFixedThreadPool(2);
     private final Map<Integer, String> quarantined = new TreeMap<>();
     private final ExecutorService seedExecutor = Executors.newFixedThreadPool(3);
@@ -51,11 +59,10 @@ final class ReplicaCluster implements AutoCloseable {
 
     private final List<String> halts = new CopyOnWriteArrayList<>();
 
-    ReplicaCluster(Path directory) {
-        this(directory, RaftLogPolicy.DEFAULT);
-    }
+    private final ScheduledExecutorService heartbeats = Executors.newSingleThreadScheduledExecutor();
+    private Duration electionTimeout = Duration.ofSeconds(15);
 
-    ReplicaCluster(Path directory, RaftLogPolicy raftLog) {
+    private ReplicaCluster(Path directory, RaftLogPolicy raftLog) {
         this.directory = directory;
         this.raftLog = raftLog;
         this.members = LoopbackMembers.of(3);
@@ -68,7 +75,27 @@ final class ReplicaCluster implements AutoCloseable {
     static ReplicaCluster started(Path directory, RaftLogPolicy raftLog) {
         var cluster = new ReplicaCluster(directory, raftLog);
         cluster.startAll();
+        cluster.heartbeats.scheduleWithFixedDelay(
+                cluster::triggerHeartbeats, 0, HEARTBEAT_INTERVAL_MS, TimeUnit.MILLISECONDS);
         return cluster;
+    }
+
+    /** A read barrier makes a leader send heartbeats. On a follower it just fails. */
+    private void triggerHeartbeats() {
+        for (PartitionReplica replica : replicas.values()) {
+            try {
+                replica.endOffset();
+            } catch (IllegalStateException notOpen) {
+                // The replica is being opened or closed.
+            }
+        }
+    }
+
+    /** Restarts all servers with another election timeout. */
+    void restartAll(Duration newElectionTimeout) {
+        stopAll();
+        electionTimeout = newElectionTimeout;
+        startAll();
     }
 
     void startAll() {
@@ -81,7 +108,7 @@ final class ReplicaCluster implements AutoCloseable {
         try {
             FailStop failStop = (reason, cause) -> halts.add("node " + node + ": " + reason + ": " + cause);
             var config = new RaftHost.Config(
-                    node, raftDirectory(node), members.get(node - 1).address(), ELECTION_TIMEOUT, failStop, raftLog);
+                    node, raftDirectory(node), members.get(node - 1).address(), electionTimeout, failStop, raftLog);
             var host = RaftHost.start(config, id -> open(node).machine());
             hosts.put(node, host);
             host.addGroup(partition.asUuid(), members);
@@ -128,11 +155,11 @@ final class ReplicaCluster implements AutoCloseable {
 
     void stop(int node) {
         try {
+            replicas.remove(node);
             RaftHost host = hosts.remove(node);
             if (host != null) {
                 host.close();
             }
-            replicas.remove(node);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -142,19 +169,47 @@ final class ReplicaCluster implements AutoCloseable {
         List.copyOf(hosts.keySet()).forEach(this::stop);
     }
 
-    /** Waits for a replica that takes appends. */
+    /** Waits for a leader that accepts appends and that every running replica follows. */
     int awaitLeader() {
-        return await().pollDelay(Duration.ZERO)
-                .atMost(DEADLINE)
-                .until(this::leader, Optional::isPresent)
-                .orElseThrow();
+        if (followsFormerLeader()) {
+            startElection();
+        }
+        return await().until(this::stableLeader, Optional::isPresent).orElseThrow();
     }
 
-    private Optional<Integer> leader() {
-        return replicas.entrySet().stream()
-                .filter(e -> e.getValue().status().orElseThrow().writable())
-                .map(Map.Entry::getKey)
+    private boolean followsFormerLeader() {
+        List<DivisionInfo> all = replicas.keySet().stream().map(this::info).toList();
+        return all.stream().noneMatch(DivisionInfo::isLeader)
+                && all.stream().anyMatch(info -> info.getLeaderId() != null);
+    }
+
+    /** The replica with the longest log can win. If it does not, the election timeout still applies. */
+    private void startElection() {
+        RaftHost candidate = replicas.keySet().stream()
+                .map(hosts::get)
+                .max(Comparator.comparingLong(host -> host.position(partition.asUuid())
+                        .map(at -> at.last().index())
+                        .orElse(-1L)))
+                .orElseThrow();
+        try {
+            candidate.startElection(partition.asUuid());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private Optional<Integer> stableLeader() {
+        return replicas.keySet().stream()
+                .filter(node -> replica(node).status().orElseThrow().writable())
+                .filter(leader -> replicas.keySet().stream()
+                        .map(this::info)
+                        .allMatch(info ->
+                                !info.isCandidate() && PeerIds.of(leader).equals(info.getLeaderId())))
                 .findFirst();
+    }
+
+    private DivisionInfo info(int node) {
+        return ((RatisGroup) ((PartitionStateMachine) replica(node).machine()).group()).info();
     }
 
     int followerOf(int leader) {
@@ -174,9 +229,8 @@ final class ReplicaCluster implements AutoCloseable {
     }
 
     void awaitAllAt(long highWatermark) {
-        await().atMost(DEADLINE)
-                .untilAsserted(() -> replicas.forEach((node, replica) -> org.assertj.core.api.Assertions.assertThat(
-                                replica.status().orElseThrow().highWatermark())
+        await().untilAsserted(() -> replicas.forEach(
+                (node, replica) -> assertThat(replica.status().orElseThrow().highWatermark())
                         .as("high watermark of node %d", node)
                         .isEqualTo(highWatermark)));
     }
@@ -187,6 +241,7 @@ final class ReplicaCluster implements AutoCloseable {
 
     @Override
     public void close() {
+        heartbeats.shutdown();
         stopAll();
         executor.shutdown();
         seedExecutor.shutdown();

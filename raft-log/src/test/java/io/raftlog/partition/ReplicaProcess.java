@@ -53,8 +53,9 @@ final class ReplicaProcess {
                 members.get(node - 1).address(),
                 Duration.ofMillis(400),
                 FailStop.ofProcess(),
-                // So small that checkpoints are taken and the Raft log is purged all the time.
-                new RaftLogPolicy(2 << 10, Duration.ofMillis(300), 8 << 10));
+                // Checkpoints and purges happen all the time. There is no seeding, so a lagging replica's entries must
+                // stay.
+                new RaftLogPolicy(2 << 10, Duration.ofMillis(300), 1 << 20));
         var host = RaftHost.start(config, group -> {
             try {
                 var opened = PartitionReplica.open(

@@ -1,8 +1,8 @@
 package io.raftlog.partition;
 
+import static io.raftlog.raft.Polling.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.log.AbortedTransaction;
 import io.raftlog.protocol.ErrorCode;
@@ -105,19 +105,18 @@ class ReplicatedPartitionTest {
     @Test
     void anUncommittedEntryIsReplacedByTheNewLeadersOnDiskToo() throws Exception {
         cluster.append(Batches.of("kept"));
-        int lonely = cluster.awaitLeader();
+        int leader = cluster.awaitLeader();
         cluster.awaitAllAt(1);
-        List<Integer> others = Stream.of(1, 2, 3).filter(n -> n != lonely).toList();
+        List<Integer> others = Stream.of(1, 2, 3).filter(n -> n != leader).toList();
         others.forEach(cluster::stop);
-        var unacknowledged = cluster.replica(lonely).append(Batches.of("lost", "lost too"));
-        await().atMost(ReplicaCluster.DEADLINE)
-                .until(() -> cluster.replica(lonely).status().orElseThrow().logEndOffset() == 3);
-        cluster.stop(lonely);
+        var unacknowledged = cluster.replica(leader).append(Batches.of("lost", "lost too"));
+        await().until(() -> cluster.replica(leader).status().orElseThrow().logEndOffset() == 3);
+        cluster.stop(leader);
         assertThat(refusal(unacknowledged.get(30, TimeUnit.SECONDS))).isEqualTo(ErrorCode.LEADERSHIP_LOST);
 
         others.forEach(cluster::start);
         assertThat(cluster.append(Batches.of("won"))).isEqualTo(new AppendResult.Appended(1, false, 0));
-        cluster.start(lonely);
+        cluster.start(leader);
         cluster.awaitAllAt(2);
         cluster.stopAll();
 
@@ -125,7 +124,7 @@ class ReplicatedPartitionTest {
         for (int node = 1; node <= 3; node++) {
             files.add(logBytes(node));
         }
-        assertThat(new String(files.get(lonely - 1), UTF_8))
+        assertThat(new String(files.get(leader - 1), UTF_8))
                 .contains("kept", "won")
                 .doesNotContain("lost");
         assertThat(files.get(1)).isEqualTo(files.get(0));
@@ -134,14 +133,14 @@ class ReplicatedPartitionTest {
 
     @Test
     void aReplicaThatLagsMoreThanTheMemoryLimitIsSentDataFromDisk() throws Exception {
-        int away = cluster.followerOf(cluster.awaitLeader());
-        cluster.stop(away);
+        int stopped = cluster.followerOf(cluster.awaitLeader());
+        cluster.stop(stopped);
         String large = "x".repeat(512 << 10);
         for (int i = 0; i < 24; i++) {
             cluster.append(Batches.of(large + i));
         }
 
-        cluster.start(away);
+        cluster.start(stopped);
         cluster.awaitAllAt(24);
         cluster.stopAll();
 
@@ -160,44 +159,48 @@ class ReplicatedPartitionTest {
 
     @Test
     void aLeaderWithoutAMajorityReportsNoEndOffset() throws Exception {
+        // The request fails when the leader steps down, which takes an election timeout.
+        cluster.restartAll(Duration.ofSeconds(2));
         cluster.append(Batches.of("a"));
-        int lonely = cluster.awaitLeader();
-        assertThat(cluster.replica(lonely).endOffset())
+        int leader = cluster.awaitLeader();
+        assertThat(cluster.replica(leader).endOffset())
                 .succeedsWithin(ReplicaCluster.DEADLINE)
                 .isEqualTo(1L);
-        Stream.of(1, 2, 3).filter(n -> n != lonely).forEach(cluster::stop);
+        Stream.of(1, 2, 3).filter(n -> n != leader).forEach(cluster::stop);
 
-        assertThat(cluster.replica(lonely).endOffset()).failsWithin(ReplicaCluster.DEADLINE);
+        assertThat(cluster.replica(leader).endOffset()).failsWithin(ReplicaCluster.DEADLINE);
     }
 
     @Test
     void onlyIdleProducersExpireAndTheyDoSoOnEveryReplica() throws Exception {
-        Duration silence = Duration.ofSeconds(100);
+        Duration expiration = Duration.ofSeconds(100);
         cluster.append(Batches.of(7, 0, "silent"));
-        look(0, silence);
+        expireProducers(0, expiration);
         cluster.append(Batches.of(8, 0, "heard"));
-        look(99, silence);
+        expireProducers(99, expiration);
         assertThat(cluster.append(Batches.of(7, 0, "silent"))).isEqualTo(new AppendResult.Appended(0, true, 0));
 
-        look(100, silence);
+        expireProducers(100, expiration);
 
-        await().atMost(ReplicaCluster.DEADLINE).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             for (int node = 1; node <= 3; node++) {
                 var machine = (PartitionStateMachine) cluster.replica(node).machine();
                 assertThat(machine.applied().remembersProducersBelow(1)).isFalse();
                 assertThat(machine.applied().remembersProducersBelow(2)).isTrue();
             }
         });
-        await().atMost(ReplicaCluster.DEADLINE)
-                .until(() -> refusal(cluster.append(Batches.of(7, 1, "late"))) == ErrorCode.UNKNOWN_PRODUCER);
+        // The leader's speculative state drops the producer just after the applied state. Until then this batch is
+        // out of order, so polling cannot append it.
+        await().until(() -> refusal(cluster.append(Batches.of(7, 5, "late"))) == ErrorCode.UNKNOWN_PRODUCER);
+        assertThat(refusal(cluster.append(Batches.of(7, 1, "late")))).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
         assertThat(cluster.append(Batches.of(8, 0, "heard"))).isEqualTo(new AppendResult.Appended(1, true, 0));
         assertThat(cluster.append(Batches.of(9, 0, "new"))).isEqualTo(new AppendResult.Appended(2, false, 0));
     }
 
-    private void look(long second, Duration silence) {
+    private void expireProducers(long second, Duration expiration) {
         cluster.awaitLeader();
         for (int node = 1; node <= 3; node++) {
-            cluster.replica(node).maintainer().expireProducers(TimeUnit.SECONDS.toNanos(second), silence);
+            cluster.replica(node).maintainer().expireProducers(TimeUnit.SECONDS.toNanos(second), expiration);
         }
     }
 

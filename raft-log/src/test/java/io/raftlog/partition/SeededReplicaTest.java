@@ -1,7 +1,7 @@
 package io.raftlog.partition;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.log.AbortedTransaction;
 import io.raftlog.log.LogSettings;
@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Three real replicas, one of which lacks what the others have purged from their Raft logs. */
 @Slow("starts three Raft servers for each of its tests")
 class SeededReplicaTest {
-    private static final RaftLogPolicy POLICY = new RaftLogPolicy(16 << 10, Duration.ofMillis(300), 0);
+    private static final RaftLogPolicy POLICY = new RaftLogPolicy(16 << 10, Duration.ofMillis(200), 0);
 
     @TempDir
     Path directory;
@@ -55,12 +55,12 @@ class SeededReplicaTest {
 
     @Test
     void aReplicaThatLacksPurgedEntriesIsSeededAndFollows() throws Exception {
-        int away = leaveOneBehind();
+        int lagging = stopFollowerAndPurge();
 
-        cluster.start(away);
+        cluster.start(lagging);
         cluster.awaitAllAt(appended);
 
-        assertThat(cluster.seeds.sources()).isNotEmpty().doesNotContain(away);
+        assertThat(cluster.seeds.sources()).isNotEmpty().doesNotContain(lagging);
         appendMany(100);
         cluster.awaitAllAt(appended);
         assertAllEqualOnDisk();
@@ -70,17 +70,14 @@ class SeededReplicaTest {
     void aWipedReplicaIsSeededWithEverySequence() throws Exception {
         cluster.append(Batches.of(7, 0, "a", "b"));
         appended += 2;
-        int away = leaveOneBehind();
-        wipe(away);
+        int lagging = stopFollowerAndPurge();
+        wipe(lagging);
 
-        cluster.start(away);
+        cluster.start(lagging);
         cluster.awaitAllAt(appended);
-        assertThat(stateOf(away)).isEqualTo(stateOf(cluster.awaitLeader()));
+        assertThat(stateOf(lagging)).isEqualTo(stateOf(cluster.awaitLeader()));
         // From now on there is a majority only with this replica.
-        int other = Stream.of(1, 2, 3)
-                .filter(node -> node != away && node != cluster.awaitLeader())
-                .findFirst()
-                .orElseThrow();
+        int other = 6 - lagging - cluster.awaitLeader();
         cluster.stop(other);
 
         assertThat(cluster.append(Batches.of(7, 0, "a", "b"))).isEqualTo(new AppendResult.Appended(0, true, 0));
@@ -98,30 +95,30 @@ class SeededReplicaTest {
         leader.end(new TransactionEnd(7, (short) 0, 1, false, 2_000)).get(30, TimeUnit.SECONDS);
         leader.append(Batches.transactional(7, 2, "open"), 2).get(30, TimeUnit.SECONDS);
         appended += 4;
-        int away = leaveOneBehind();
-        wipe(away);
+        int lagging = stopFollowerAndPurge();
+        wipe(lagging);
 
-        cluster.start(away);
+        cluster.start(lagging);
         cluster.awaitAllAt(appended);
 
-        assertThat(stateOf(away)).isEqualTo(stateOf(cluster.awaitLeader()));
-        assertThat(cluster.replica(away).lastStableOffset()).isEqualTo(3);
+        assertThat(stateOf(lagging)).isEqualTo(stateOf(cluster.awaitLeader()));
+        assertThat(cluster.replica(lagging).lastStableOffset()).isEqualTo(3);
         cluster.stopAll();
-        try (PartitionLog log = PartitionLog.open(cluster.logDirectory(away), new LogSettings(4 << 20, 4096))) {
+        try (PartitionLog log = PartitionLog.open(cluster.logDirectory(lagging), new LogSettings(4 << 20, 4096))) {
             assertThat(log.findCommitted(0, 3, 1 << 20).aborted()).containsExactly(new AbortedTransaction(7, 0, 2, 3));
         }
     }
 
     @Test
     void afterARestartASeededReplicaContinuesFromItsSeed() throws Exception {
-        int away = leaveOneBehind();
-        cluster.start(away);
+        int lagging = stopFollowerAndPurge();
+        cluster.start(lagging);
         cluster.awaitAllAt(appended);
 
-        cluster.stop(away);
+        cluster.stop(lagging);
         int seeds = cluster.seeds.sources().size();
         appendMany(10);
-        cluster.start(away);
+        cluster.start(lagging);
         cluster.awaitAllAt(appended);
 
         assertThat(cluster.seeds.sources()).hasSize(seeds);
@@ -130,13 +127,14 @@ class SeededReplicaTest {
 
     @Test
     void writesContinueWhileAReplicaIsSeeded() throws Exception {
-        int away = leaveOneBehind();
+        int lagging = stopFollowerAndPurge();
         cluster.seeds.holdAfter(2);
-        cluster.start(away);
-        await().atMost(ReplicaCluster.DEADLINE).until(cluster.seeds::held);
+        cluster.start(lagging);
+        await().until(cluster.seeds::held);
 
         appendMany(3_000);
-        assertThat(cluster.replica(away).status().orElseThrow().highWatermark()).isLessThan(appended);
+        assertThat(cluster.replica(lagging).status().orElseThrow().highWatermark())
+                .isLessThan(appended);
 
         cluster.seeds.letAllPass();
         cluster.awaitAllAt(appended);
@@ -145,10 +143,10 @@ class SeededReplicaTest {
 
     @Test
     void aReplicaIsSeededAlthoughTheLeaderChangesMeanwhile() throws Exception {
-        int away = leaveOneBehind();
+        int lagging = stopFollowerAndPurge();
         cluster.seeds.holdAfter(2);
-        cluster.start(away);
-        await().atMost(ReplicaCluster.DEADLINE).until(cluster.seeds::held);
+        cluster.start(lagging);
+        await().until(cluster.seeds::held);
         int leader = cluster.awaitLeader();
 
         cluster.stop(leader);
@@ -162,14 +160,14 @@ class SeededReplicaTest {
 
     @Test
     void aSeedingInterruptedByAStopContinuesAfterTheNextStart() throws Exception {
-        int away = leaveOneBehind();
+        int lagging = stopFollowerAndPurge();
         cluster.seeds.holdAfter(3);
-        cluster.start(away);
-        await().atMost(ReplicaCluster.DEADLINE).until(cluster.seeds::held);
+        cluster.start(lagging);
+        await().until(cluster.seeds::held);
 
         cluster.seeds.breakAfter(0);
-        cluster.stop(away);
-        cluster.start(away);
+        cluster.stop(lagging);
+        cluster.start(lagging);
 
         cluster.awaitAllAt(appended);
         assertAllEqualOnDisk();
@@ -177,7 +175,7 @@ class SeededReplicaTest {
 
     @Test
     void aReplicaIsNotSeededWithDamagedData() throws Exception {
-        int away = leaveOneBehind();
+        int lagging = stopFollowerAndPurge();
         appendLarge(9);
         int leader = cluster.awaitLeader();
         Path oldest = logFiles(leader).get(0);
@@ -185,19 +183,19 @@ class SeededReplicaTest {
 
         // No reader there would find the damage: the entries are purged. The leader is asked first.
         changeByte(oldest, RecordBatch.HEADER_BYTES + 4);
-        cluster.start(away);
+        cluster.start(lagging);
         cluster.awaitAllAt(appended);
 
-        cluster.replica(away).verify(bytes -> true);
+        cluster.replica(lagging).verify(bytes -> true);
     }
 
     @Test
     void aSeededReplicaHasFilesThatWereNotVerifiedYet() throws Exception {
-        int away = leaveOneBehind();
+        int lagging = stopFollowerAndPurge();
         cluster.seeds.holdAfter(2);
-        cluster.start(away);
-        await().atMost(ReplicaCluster.DEADLINE).until(cluster.seeds::held);
-        PartitionReplica replica = cluster.replica(away);
+        cluster.start(lagging);
+        await().until(cluster.seeds::held);
+        PartitionReplica replica = cluster.replica(lagging);
         assertThat(replica.hasUnverifiedFiles()).isTrue();
         replica.verify(bytes -> true);
         assertThat(replica.hasUnverifiedFiles()).isFalse();
@@ -214,31 +212,31 @@ class SeededReplicaTest {
     void aReplicaWithoutItsFirstSegmentIsQuarantined() throws Exception {
         appendLarge(6);
         cluster.awaitAllAt(appended);
-        int losing = cluster.followerOf(cluster.awaitLeader());
-        cluster.stop(losing);
-        assertThat(logFiles(losing)).hasSizeGreaterThan(1);
-        Files.delete(logFiles(losing).get(0));
+        int damaged = cluster.followerOf(cluster.awaitLeader());
+        cluster.stop(damaged);
+        assertThat(logFiles(damaged)).hasSizeGreaterThan(1);
+        Files.delete(logFiles(damaged).get(0));
 
-        cluster.start(losing);
+        cluster.start(damaged);
 
-        assertThat(cluster.quarantined()).containsOnlyKeys(losing);
-        assertThat(cluster.quarantined().get(losing)).contains("is missing");
+        assertThat(cluster.quarantined()).containsOnlyKeys(damaged);
+        assertThat(cluster.quarantined().get(damaged)).contains("is missing");
     }
 
     /** How far the installation got when the process was killed; Ratis had not started to purge its log. */
     enum KilledAfter {
         RECEIVING,
-        PUTTING_THE_OLD_FILES_ASIDE,
-        PUTTING_THE_SEED_IN_PLACE,
+        RENAMING_THE_OLD_FILES,
+        RENAMING_THE_SEED,
         DELETING_THE_OLD_FILES
     }
 
     @ParameterizedTest
     @EnumSource
-    void aReplicaKilledWhileItsSeedWasInstalledComesBack(KilledAfter step) throws Exception {
-        int away = leaveOneBehind();
+    void aReplicaKilledDuringSeedInstallationRecovers(KilledAfter step) throws Exception {
+        int lagging = stopFollowerAndPurge();
         int leader = cluster.awaitLeader();
-        Path files = cluster.logDirectory(away);
+        Path files = cluster.logDirectory(lagging);
         try (var seed = new ReplicaSeed(
                 cluster.partition,
                 files,
@@ -246,10 +244,10 @@ class SeededReplicaTest {
                 new PartitionReplica.Seeds(cluster.seeds, () -> Long.MAX_VALUE, Runnable::run))) {
             assertThat(seed.ready(List.of(leader), 1)).isEmpty();
             assertThat(seed.ready(List.of(leader), 1)).isPresent();
-            if (step.compareTo(KilledAfter.PUTTING_THE_OLD_FILES_ASIDE) >= 0) {
+            if (step.compareTo(KilledAfter.RENAMING_THE_OLD_FILES) >= 0) {
                 Files.move(files, files.resolveSibling("log.replaced"));
             }
-            if (step.compareTo(KilledAfter.PUTTING_THE_SEED_IN_PLACE) >= 0) {
+            if (step.compareTo(KilledAfter.RENAMING_THE_SEED) >= 0) {
                 Files.move(files.resolveSibling("log.seed"), files);
             }
             if (step.compareTo(KilledAfter.DELETING_THE_OLD_FILES) >= 0) {
@@ -257,16 +255,16 @@ class SeededReplicaTest {
             }
         }
 
-        cluster.start(away);
-        if (step.compareTo(KilledAfter.PUTTING_THE_OLD_FILES_ASIDE) >= 0) {
-            assertThat(cluster.replica(away).status().orElseThrow().logEndOffset())
+        cluster.start(lagging);
+        if (step.compareTo(KilledAfter.RENAMING_THE_OLD_FILES) >= 0) {
+            assertThat(cluster.replica(lagging).status().orElseThrow().logEndOffset())
                     .isEqualTo(appended);
         }
         appendMany(20);
         cluster.awaitAllAt(appended);
-        cluster.stop(away);
+        cluster.stop(lagging);
         appendMany(20);
-        cluster.start(away);
+        cluster.start(lagging);
 
         cluster.awaitAllAt(appended);
         assertThat(files.resolveSibling("log.replaced")).doesNotExist();
@@ -274,23 +272,22 @@ class SeededReplicaTest {
     }
 
     /** Stops a follower and writes until the others have purged the entries that it needs next. */
-    private int leaveOneBehind() throws Exception {
+    private int stopFollowerAndPurge() throws Exception {
         appendMany(50);
         cluster.awaitAllAt(appended);
-        int away = cluster.followerOf(cluster.awaitLeader());
-        cluster.stop(away);
+        int lagging = cluster.followerOf(cluster.awaitLeader());
+        cluster.stop(lagging);
         int first = appended;
-        do {
-            appendMany(2_000);
-            // Large ones, for several segments.
-            appendLarge(3);
-        } while (!othersPurgedBeyond(away, first));
-        return away;
+        appendMany(500);
+        // The third large entry starts a new file of the Raft log, so the one before can be purged.
+        appendLarge(3);
+        await().until(() -> othersPurgedBeyond(lagging, first));
+        return lagging;
     }
 
-    private boolean othersPurgedBeyond(int away, long offset) {
+    private boolean othersPurgedBeyond(int lagging, long offset) {
         return Stream.of(1, 2, 3)
-                .filter(node -> node != away)
+                .filter(node -> node != lagging)
                 .allMatch(node -> cluster.replica(node).firstReplicatedOffset() > offset);
     }
 
@@ -337,7 +334,9 @@ class SeededReplicaTest {
 
     /** The state on which it would decide as leader. */
     private PartitionState stateOf(int node) {
-        return ((PartitionStateMachine) cluster.replica(node).machine()).applied().stateCopy();
+        return ((PartitionStateMachine) cluster.replica(node).machine())
+                .applied()
+                .stateCopy();
     }
 
     private void assertAllEqualOnDisk() {

@@ -1,7 +1,7 @@
 package io.raftlog.partition;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.raft.RaftLogPolicy;
@@ -28,7 +28,7 @@ class ShortenedReplicaTest {
     private static final int ALL_UP = 20;
     private static final int RECORDS = 100;
     /** A checkpoint would also reveal the loss, and this test is about the durable mark. */
-    private static final RaftLogPolicy NO_CHECKPOINTS = new RaftLogPolicy(1 << 20, Duration.ofHours(1), 4 << 20);
+    private static final RaftLogPolicy NO_CHECKPOINTS = new RaftLogPolicy(1 << 20, Duration.ofDays(1_000), 4 << 20);
 
     @TempDir
     Path directory;
@@ -52,16 +52,16 @@ class ShortenedReplicaTest {
             cluster.append(Batches.of("value " + i));
         }
         cluster.awaitAllAt(ALL_UP);
-        int away = cluster.followerOf(cluster.awaitLeader());
-        cluster.stop(away);
+        int lagging = cluster.followerOf(cluster.awaitLeader());
+        cluster.stop(lagging);
         for (int i = ALL_UP; i < RECORDS; i++) {
             cluster.append(Batches.of("value " + i));
         }
         cluster.awaitAllAt(RECORDS);
-        int whole = cluster.awaitLeader();
-        int shortened = 6 - away - whole;
+        int intact = cluster.awaitLeader();
+        int shortened = 6 - lagging - intact;
         Path killed = directory.resolve("killed");
-        await().atMost(ReplicaCluster.DEADLINE).until(() -> Marks.indexIn(cluster.logDirectory(shortened)) >= RECORDS);
+        await().until(() -> Marks.indexIn(cluster.logDirectory(shortened)) >= RECORDS);
         copy(cluster.nodeDirectory(shortened), killed);
         cluster.stopAll();
         Files.move(cluster.nodeDirectory(shortened), directory.resolve("stopped"));
@@ -69,17 +69,17 @@ class ShortenedReplicaTest {
         loseHalf(cluster.raftDirectory(shortened));
 
         cluster.start(shortened);
-        cluster.start(away);
+        cluster.start(lagging);
 
         assertThat(cluster.quarantined()).containsOnlyKeys(shortened);
         assertThat(cluster.quarantined().get(shortened))
                 .contains("the Raft log in")
                 .contains("knows entry");
         AppendResult alone =
-                cluster.replica(away).append(Batches.of("too early")).get(30, TimeUnit.SECONDS);
+                cluster.replica(lagging).append(Batches.of("too early")).get(30, TimeUnit.SECONDS);
         assertThat(((AppendResult.Refused) alone).refusal().code()).isEqualTo(ErrorCode.NOT_LEADER);
 
-        cluster.start(whole);
+        cluster.start(intact);
 
         assertThat(cluster.append(Batches.of("value " + RECORDS)))
                 .isEqualTo(new AppendResult.Appended(RECORDS, false, 0));

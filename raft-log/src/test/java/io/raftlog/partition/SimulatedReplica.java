@@ -3,7 +3,7 @@ package io.raftlog.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.format.Format;
-import io.raftlog.log.disk.ForgetfulDisk;
+import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.ProposalRejectedException;
@@ -63,7 +63,7 @@ final class SimulatedReplica implements RaftGroupHandle {
     final int id;
     private final PartitionId partition;
     private final Predicate<SimulatedReplica> confirmed;
-    private final ForgetfulDisk disk = new ForgetfulDisk();
+    private final SimulatedDisk disk = new SimulatedDisk();
     private final Thread owner = Thread.currentThread();
 
     /** Including entries not written yet. */

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.PartitionLog;
+import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +19,6 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
-import net.jqwik.api.lifecycle.AfterTry;
 import net.jqwik.api.lifecycle.BeforeTry;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +52,7 @@ class WriteQueueProperties {
     /** Work for the worker: an entry, or a truncation from this index on. */
     private record Task(@Nullable Entry entry, long truncateFrom) {}
 
-    private Path directory;
+    private SimulatedDisk disk;
     private PartitionLog log;
     private WriteQueue queue;
     private final List<Entry> raftLog = new ArrayList<>();
@@ -69,23 +68,12 @@ class WriteQueueProperties {
 
     @BeforeTry
     void open() throws IOException {
-        directory = Files.createTempDirectory("write-queue");
+        disk = new SimulatedDisk();
         raftLog.clear();
         tasks.clear();
         onDisk.clear();
         unflushed = 0;
         reopen();
-    }
-
-    @AfterTry
-    void close() throws IOException {
-        log.close();
-        try (var files = Files.list(directory)) {
-            for (Path file : files.toList()) {
-                Files.delete(file);
-            }
-        }
-        Files.delete(directory);
     }
 
     @Property(tries = 300)
@@ -200,7 +188,7 @@ class WriteQueueProperties {
     }
 
     private void reopen() throws IOException {
-        log = PartitionLog.open(directory, new LogSettings(600, 100));
+        log = PartitionLog.open(Path.of("/partition"), new LogSettings(600, 100), disk);
         queue = new WriteQueue(log);
         saidOnDisk = -1;
     }

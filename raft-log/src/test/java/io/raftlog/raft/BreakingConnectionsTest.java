@@ -1,7 +1,7 @@
 package io.raftlog.raft;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.host.RaftHost;
@@ -20,12 +20,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three Raft servers whose connections break after a few kilobytes, at any byte of a message. */
-@Slow("breaks connections until thousands of entries are applied")
+@Slow("breaks connections while hundreds of entries are replicated")
 class BreakingConnectionsTest {
     private static final UUID GROUP = new UUID(3, 1);
     private static final Duration DEADLINE = Duration.ofSeconds(60);
-    private static final int COMMANDS = 3000;
-    private static final int AT_A_TIME = 30;
+    private static final int MIN_COMMANDS = 300;
+    private static final int MIN_BREAKS = 21;
+    private static final int IN_FLIGHT = 30;
     private static final FailStop FAIL = (reason, cause) -> {
         throw new AssertionError(reason, cause);
     };
@@ -65,28 +66,28 @@ class BreakingConnectionsTest {
                 host.addGroup(GROUP, members);
             }
 
-            for (int first = 0; first < COMMANDS; first += AT_A_TIME) {
-                List<CompletableFuture<ByteBuffer>> open = new ArrayList<>();
-                for (int i = first; i < first + AT_A_TIME; i++) {
-                    var command = ByteBuffer.allocate(300).putInt(0, i);
-                    open.add(hosts.get(i % 3).submit(GROUP, members, command, DEADLINE));
+            int submitted = 0;
+            while (submitted < MIN_COMMANDS
+                    || relays.stream().mapToInt(BreakingRelay::broken).sum() < MIN_BREAKS) {
+                List<CompletableFuture<ByteBuffer>> pending = new ArrayList<>();
+                for (int i = 0; i < IN_FLIGHT; i++) {
+                    var command = ByteBuffer.allocate(300).putInt(0, submitted++);
+                    pending.add(hosts.get(i % 3).submit(GROUP, members, command, DEADLINE));
                 }
-                for (CompletableFuture<ByteBuffer> reply : open) {
+                for (CompletableFuture<ByteBuffer> reply : pending) {
                     reply.get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
                 }
             }
 
-            assertThat(relays.stream().mapToInt(BreakingRelay::broken).sum()).isGreaterThan(20);
             // A follower that lacks more than a connection can carry would never catch up.
             relays.forEach(BreakingRelay::heal);
-            await().atMost(DEADLINE)
-                    .untilAsserted(() -> assertThat(applied.get(1).size())
-                            .isEqualTo(applied.get(0).size())
-                            .isEqualTo(applied.get(2).size()));
-            List<Integer> order = List.copyOf(applied.get(0));
-            assertThat(applied.get(1)).containsExactlyElementsOf(order);
-            assertThat(applied.get(2)).containsExactlyElementsOf(order);
-            assertThat(new HashSet<>(order)).hasSize(COMMANDS);
+            int total = submitted;
+            await().untilAsserted(() -> {
+                List<Integer> order = List.copyOf(applied.get(0));
+                assertThat(applied.get(1)).containsExactlyElementsOf(order);
+                assertThat(applied.get(2)).containsExactlyElementsOf(order);
+                assertThat(new HashSet<>(order)).hasSize(total);
+            });
         } finally {
             for (RaftHost host : hosts) {
                 host.close();

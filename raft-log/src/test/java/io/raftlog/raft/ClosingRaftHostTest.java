@@ -1,7 +1,7 @@
 package io.raftlog.raft;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.raft.host.RaftHost;
 import java.nio.ByteBuffer;
@@ -63,8 +63,7 @@ class ClosingRaftHostTest {
         public long flush(long index) {
             if (slow) {
                 flushing.complete(null);
-                await().atMost(DEADLINE)
-                        .until(() -> applying.isDone() && !applying.join().isAlive());
+                await().until(() -> applying.isDone() && !applying.join().isAlive());
                 seen.add("flushed");
             }
             return index;

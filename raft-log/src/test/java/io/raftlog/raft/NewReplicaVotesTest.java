@@ -1,7 +1,7 @@
 package io.raftlog.raft;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.raft.host.RaftHost;
 import io.raftlog.tier.Slow;
@@ -44,13 +44,12 @@ class NewReplicaVotesTest {
         third = start(members.get(2));
         first.addGroup(GROUP, members);
         second.addGroup(GROUP, members);
-        await().atMost(DEADLINE)
-                .until(() -> status(first).leaderReady() || status(second).leaderReady());
+        await().until(() -> status(first).leaderReady() || status(second).leaderReady());
         RaftHost leader = status(first).leader() ? first : second;
         second = leader == first ? second : first;
         assertThat(leader.submit(GROUP, members, ByteBuffer.wrap(new byte[3]), DEADLINE))
                 .succeedsWithin(DEADLINE);
-        await().atMost(DEADLINE).until(() -> status(second).commitIndex() >= 0);
+        await().until(() -> status(second).commitIndex() >= 0);
         hosts.remove(leader);
         leader.close();
     }
@@ -83,7 +82,7 @@ class NewReplicaVotesTest {
         third.addGroup(GROUP, members, ReplicaHistory.UNKNOWN);
 
         // With its vote, there would be a leader after a pre-vote and a vote.
-        await().atMost(DEADLINE).until(() -> asked.get() > 2);
+        await().until(() -> asked.get() > 2);
         assertThat(status(second).leader() || status(third).leader()).isFalse();
     }
 

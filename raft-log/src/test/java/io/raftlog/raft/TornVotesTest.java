@@ -1,7 +1,7 @@
 package io.raftlog.raft;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.raft.host.RaftHost;
 import io.raftlog.raft.workaround.SavedVotes;
@@ -14,10 +14,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,12 +35,10 @@ class TornVotesTest {
     private final Map<Integer, List<Integer>> applied = new ConcurrentHashMap<>();
     private final List<RaftMember> members = LoopbackMembers.of(3);
 
-    TornVotesTest() throws IOException {}
-
     @Test
     void aGroupWhoseVoteFilesAreAllTornElectsALeaderAndKeepsAcknowledgedEntries() throws Exception {
         Path live = folder.resolve("live");
-        Path left = folder.resolve("left");
+        Path torn = folder.resolve("left");
         run(live, hosts -> {
             for (int command = 0; command < COMMANDS - 1; command++) {
                 submit(hosts.get(command % hosts.size()), command);
@@ -48,31 +48,31 @@ class TornVotesTest {
             elect(hosts.get(2));
             submit(hosts.get(0), COMMANDS - 1);
             awaitAll(COMMANDS);
-            copy(live, left);
+            copy(live, torn);
         });
-        assertThat(Stream.of(1, 2, 3).filter(node -> SavedVotes.hasVoted(left.resolve(node + "/" + GROUP))))
+        assertThat(Stream.of(1, 2, 3).filter(node -> SavedVotes.hasVoted(torn.resolve(node + "/" + GROUP))))
                 .hasSizeGreaterThan(1)
-                .allSatisfy(node -> assertThat(SavedVotes.differences(left.resolve(node + "/" + GROUP)))
+                .allSatisfy(node -> assertThat(SavedVotes.differences(torn.resolve(node + "/" + GROUP)))
                         .isEmpty());
         for (int node = 1; node <= 3; node++) {
-            Path current = left.resolve(node + "/" + GROUP + "/current");
+            Path current = torn.resolve(node + "/" + GROUP + "/current");
             tear(current.resolve("raft-meta"), node);
             tear(current.resolve("raft-meta.conf"), node);
         }
 
         applied.clear();
-        run(left, hosts -> {
+        run(torn, hosts -> {
             assertThat(hosts).allSatisfy(host -> assertThat(host.quarantined()).isEmpty());
             submit(hosts.get(0), COMMANDS);
             awaitAll(COMMANDS + 1);
         });
     }
 
-    private interface Story {
-        void with(List<RaftHost> hosts) throws Exception;
+    private interface Scenario {
+        void run(List<RaftHost> hosts) throws Exception;
     }
 
-    private void run(Path directory, Story story) throws Exception {
+    private void run(Path directory, Scenario scenario) throws Exception {
         List<RaftHost> hosts = new ArrayList<>();
         try {
             for (RaftMember member : members) {
@@ -81,7 +81,7 @@ class TornVotesTest {
             for (RaftHost host : hosts) {
                 host.addGroup(GROUP, members);
             }
-            story.with(hosts);
+            scenario.run(hosts);
         } finally {
             for (RaftHost host : hosts) {
                 host.close();
@@ -95,12 +95,27 @@ class TornVotesTest {
         applied.put(member.nodeId(), commands);
         return RaftHost.start(
                 new RaftHost.Config(
-                        member.nodeId(), directory, member.address(), Duration.ofMillis(500), (reason, cause) -> {
+                        member.nodeId(),
+                        directory,
+                        member.address(), // Long, so that no election rewrites the vote files while they are copied.
+                        Duration.ofSeconds(15),
+                        (reason, cause) -> {
                             throw new AssertionError(reason, cause);
                         }),
-                groupId -> (position, command) -> {
-                    commands.add(command.getInt(command.position()));
-                    return command.duplicate();
+                groupId -> new ReplicatedStateMachine() {
+                    private @Nullable RaftGroupHandle group;
+
+                    @Override
+                    public void opened(RaftGroupHandle handle) {
+                        group = handle;
+                    }
+
+                    @Override
+                    public ByteBuffer apply(EntryPosition position, ByteBuffer command) {
+                        commands.add(command.getInt(command.position()));
+                        Objects.requireNonNull(group).announceCommit(position.index());
+                        return command.duplicate();
+                    }
                 });
     }
 
@@ -111,7 +126,7 @@ class TornVotesTest {
     }
 
     private static void elect(RaftHost host) {
-        await().atMost(DEADLINE).pollInterval(Duration.ofMillis(500)).until(() -> {
+        await().pollInterval(Duration.ofMillis(500)).until(() -> {
             boolean leads =
                     host.status(GROUP).filter(RaftGroupStatus::leaderReady).isPresent();
             if (!leads) {
@@ -123,10 +138,13 @@ class TornVotesTest {
 
     private void awaitAll(int commands) {
         List<Integer> all = Stream.iterate(0, i -> i + 1).limit(commands).toList();
-        await().atMost(DEADLINE)
-                .untilAsserted(() -> assertThat(applied.values())
-                        .hasSize(3)
-                        .allSatisfy(of -> assertThat(of).isEqualTo(all)));
+        // A command that is retried after a change of leader may be applied twice.
+        await().untilAsserted(() -> assertThat(applied.values())
+                .hasSize(3)
+                .allSatisfy(of -> assertThat(of)
+                        .isEqualTo(applied.get(1))
+                        .satisfies(list ->
+                                assertThat(list.stream().distinct().toList()).isEqualTo(all))));
     }
 
     /** Empties, shortens or deletes the file. */

@@ -71,8 +71,8 @@ final class ReplicaScrubber {
         verifiedAt.keySet().retainAll(open);
         damaged.retainAll(open);
         // The damage is gone with the replaced files.
-        damaged.removeIf(replica -> replica.hasUnverifiedFiles()
-                && replica.damage().isEmpty());
+        damaged.removeIf(
+                replica -> replica.hasUnverifiedFiles() && replica.damage().isEmpty());
         reportedAt.keySet().retainAll(open);
         open.forEach(replica -> replica.damage().ifPresent(found -> note(replica, found, image)));
         Optional<PartitionReplica> due = open.stream().filter(this::isDue).findFirst();
@@ -85,9 +85,7 @@ final class ReplicaScrubber {
         Long last = verifiedAt.get(replica);
         return !interval.isZero()
                 && !damaged.contains(replica)
-                && (last == null
-                        || replica.hasUnverifiedFiles()
-                        || nanoTime.getAsLong() - last >= interval.toNanos());
+                && (last == null || replica.hasUnverifiedFiles() || nanoTime.getAsLong() - last >= interval.toNanos());
     }
 
     private void verify(PartitionReplica replica, MetadataImage image) {

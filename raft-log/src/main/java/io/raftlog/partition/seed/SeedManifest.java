@@ -19,7 +19,8 @@ public record SeedManifest(EntryPosition position, long endOffset, List<SeedFile
     public SeedManifest {
         files = List.copyOf(files);
         if (position.index() < 0 || position.term() < 0 || endOffset < 0) {
-            throw new IllegalArgumentException("term " + position.term() + ", index " + position.index() + ", end offset " + endOffset);
+            throw new IllegalArgumentException(
+                    "term " + position.term() + ", index " + position.index() + ", end offset " + endOffset);
         }
         if (files.size() < 2 || files.size() > MAX_FILES || !files.get(0).isCheckpoint()) {
             throw new IllegalArgumentException("a checkpoint and at least one segment are needed, not " + files.size()

@@ -117,7 +117,10 @@ final class RaftLogScanner {
     }
 
     private static SegmentScan parse(
-            Map.Entry<SegmentName, Path> segment, EntryPosition before, EntryCheck check, NavigableMap<Long, Long> terms)
+            Map.Entry<SegmentName, Path> segment,
+            EntryPosition before,
+            EntryCheck check,
+            NavigableMap<Long, Long> terms)
             throws IOException {
         Path file = segment.getValue();
         if (Files.size(file) > MAX_SEGMENT_BYTES) {

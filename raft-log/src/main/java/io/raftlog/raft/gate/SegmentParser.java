@@ -36,7 +36,12 @@ final class SegmentParser {
      * @param seen called with every valid entry
      */
     SegmentParser(
-            SegmentName name, Path file, ByteBuffer bytes, EntryPosition before, EntryCheck check, Consumer<EntryPosition> seen) {
+            SegmentName name,
+            Path file,
+            ByteBuffer bytes,
+            EntryPosition before,
+            EntryCheck check,
+            Consumer<EntryPosition> seen) {
         this.name = name;
         this.file = file;
         this.bytes = bytes;

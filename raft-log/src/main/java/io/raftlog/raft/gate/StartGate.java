@@ -145,7 +145,9 @@ public final class StartGate implements AutoCloseable {
                 restored.last(),
                 files.map(own -> check(own, restored.last(), mark)).orElse(EntryCheck.NOTHING));
         Optional<GroupState> stopped = Optional.ofNullable(stoppedInOrder.get(groupId));
-        VoteBackupContent votes = Files.isDirectory(log(groupId)) ? VoteBackup.read(disk, log(groupId)) : new VoteBackupContent.Unreadable(log(groupId) + " is missing");
+        VoteBackupContent votes = Files.isDirectory(log(groupId))
+                ? VoteBackup.read(disk, log(groupId))
+                : new VoteBackupContent.Unreadable(log(groupId) + " is missing");
         var lowerBounds = new LogLowerBounds(mark, restored, stopped, votes, history);
         boolean onDisk =
                 stopped.filter(state -> state.last().equals(scan.last())).isPresent();

@@ -46,7 +46,9 @@ record VoteRepair(
 
     /** @param lastTerm term of the last entry in the replica's Raft log or checkpoint */
     static VoteRepair of(RaftLogScan scan, VoteBackupContent copy, long lastTerm) {
-        return copy instanceof VoteBackupContent.Unreadable unreadable ? without(scan.votes().problem(), unreadable.why(), scan) : by((VoteBackupContent.Of) copy, scan, lastTerm);
+        return copy instanceof VoteBackupContent.Unreadable unreadable
+                ? without(scan.votes().problem(), unreadable.why(), scan)
+                : by((VoteBackupContent.Of) copy, scan, lastTerm);
     }
 
     private static VoteRepair none(Optional<String> problem) {

@@ -91,8 +91,7 @@ final class GatedGroups implements AutoCloseable {
 
     private static MachineContent restoredOf(ReplicatedStateMachine machine) {
         return machine.restored()
-                .map(position ->
-                        new MachineContent(position, machine.restoredFromSeed()))
+                .map(position -> new MachineContent(position, machine.restoredFromSeed()))
                 .orElse(MachineContent.NOTHING);
     }
 

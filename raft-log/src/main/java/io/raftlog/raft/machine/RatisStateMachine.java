@@ -269,10 +269,7 @@ public class RatisStateMachine extends BaseStateMachine {
     @Override
     public CompletableFuture<TermIndex> notifyInstallSnapshotFromLeader(RoleInfoProto role, TermIndex firstInLog) {
         var answer = new CompletableFuture<TermIndex>();
-        orHalt(
-                "preparing a seed",
-                () -> answer.complete(requestSeed(firstInLog)
-                        .orElse(null)));
+        orHalt("preparing a seed", () -> answer.complete(requestSeed(firstInLog).orElse(null)));
         return answer;
     }
 
@@ -399,7 +396,8 @@ public class RatisStateMachine extends BaseStateMachine {
      * @param firstInLog the first entry that the leader can send
      * @return the last entry in the seed; empty until it has arrived completely
      */
-    private Optional<TermIndex> requestSeed(TermIndex firstInLog) { RaftPeerId leader = group().info().getLeaderId();
+    private Optional<TermIndex> requestSeed(TermIndex firstInLog) {
+        RaftPeerId leader = group().info().getLeaderId();
         if (leader == null || firstInLog.getIndex() <= RaftLog.LEAST_VALID_LOG_INDEX) {
             return Optional.empty();
         }
@@ -411,7 +409,9 @@ public class RatisStateMachine extends BaseStateMachine {
     }
 
     /** The leader's node first, then the group's other members, without this node. */
-    private List<Integer> seedSources(RaftPeerId leader) { int self = PeerIds.nodeId(getId()); Stream<Integer> voters = group().voters().map(PeerIds::nodeId).sorted();
+    private List<Integer> seedSources(RaftPeerId leader) {
+        int self = PeerIds.nodeId(getId());
+        Stream<Integer> voters = group().voters().map(PeerIds::nodeId).sorted();
         return Stream.concat(Stream.of(PeerIds.nodeId(leader)), voters)
                 .distinct()
                 .filter(node -> node != self)

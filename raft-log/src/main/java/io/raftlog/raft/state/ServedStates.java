@@ -50,7 +50,8 @@ final class ServedStates {
     }
 
     /** The requested chunk; if that state is not kept any more, the first chunk of one that is. */
-    StateChunk chunk(StateRequest request) throws IOException { UUID groupId = request.groupId();
+    StateChunk chunk(StateRequest request) throws IOException {
+        UUID groupId = request.groupId();
         Cached cached = cache.computeIfAbsent(groupId, id -> new Cached());
         synchronized (cached) {
             // Under the lock: two requests at the same time must not create the state twice.

@@ -24,8 +24,6 @@ record StateChunk(long stateId, long totalBytes, int crc, ByteString bytes) {
 
     private static final int HEADER_BYTES = 2 * Long.BYTES + Integer.BYTES;
 
-    
-
     boolean isOfSameState(StateChunk other) {
         return stateId == other.stateId && totalBytes == other.totalBytes && crc == other.crc;
     }

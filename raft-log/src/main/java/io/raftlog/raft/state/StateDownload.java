@@ -22,13 +22,15 @@ final class StateDownload {
     /** Restarts after which the download fails. */
     private static final int MAX_ATTEMPTS = 5;
 
-    private final UUID groupId; private final Source source;
+    private final UUID groupId;
+    private final Source source;
     private final CompletableFuture<ByteString> result = new CompletableFuture<>();
     private @Nullable StateChunk first;
     private ByteString received = ByteString.EMPTY;
     private int attempts;
 
-    private StateDownload(UUID groupId, Source source) { this.groupId = groupId;
+    private StateDownload(UUID groupId, Source source) {
+        this.groupId = groupId;
         this.source = source;
     }
 
@@ -36,14 +38,18 @@ final class StateDownload {
      * Completes with the whole state, after checking its CRC; empty if there is none. Fails if a chunk cannot be
      * fetched.
      */
-    static CompletableFuture<ByteString> start(UUID groupId, Source source) { var download = new StateDownload(groupId, source);
+    static CompletableFuture<ByteString> start(UUID groupId, Source source) {
+        var download = new StateDownload(groupId, source);
         download.requestNext();
         return download.result;
     }
 
     private void requestNext() {
         var request = new StateRequest(groupId, first == null ? 0 : first.stateId(), received.size());
-        source.send(request.encode()).whenComplete((reply, failure) -> { try { if (failure == null) { onChunk(StateChunk.decode(reply));
+        source.send(request.encode()).whenComplete((reply, failure) -> {
+            try {
+                if (failure == null) {
+                    onChunk(StateChunk.decode(reply));
                 } else {
                     result.completeExceptionally(failure);
                 }

@@ -6,20 +6,26 @@ import java.util.UUID;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
-  * A request for one chunk of a group's state. The reply is a {@link StateChunk}.
-  *
-  * <pre>
-  * group id 16 | state id 8 | offset 8
-  * </pre>
-  *
-  * <p>Immutable.
-  *
-  * @param stateId 0 for the first chunk of any state
-  */
+ * A request for one chunk of a group's state. The reply is a {@link StateChunk}.
+ *
+ * <pre>
+ * group id 16 | state id 8 | offset 8
+ * </pre>
+ *
+ * <p>Immutable.
+ *
+ * @param stateId 0 for the first chunk of any state
+ */
 record StateRequest(UUID groupId, long stateId, long offset) {
     private static final int BYTES = 4 * Long.BYTES;
 
-    ByteString encode() { return Bytes.share(ByteBuffer.allocate(BYTES).putLong(groupId.getMostSignificantBits()).putLong(groupId.getLeastSignificantBits()).putLong(stateId).putLong(offset).flip());
+    ByteString encode() {
+        return Bytes.share(ByteBuffer.allocate(BYTES)
+                .putLong(groupId.getMostSignificantBits())
+                .putLong(groupId.getLeastSignificantBits())
+                .putLong(stateId)
+                .putLong(offset)
+                .flip());
     }
 
     /** Throws {@link IllegalArgumentException} on invalid bytes. */

@@ -34,7 +34,9 @@ public final class StateTransfer {
 
     private final Supplier<RaftServer> server;
     private final ServedStates served = new ServedStates(
-            this::stateOf, CHUNK_BYTES, CompletableFuture.delayedExecutor(IDLE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+            this::stateOf,
+            CHUNK_BYTES,
+            CompletableFuture.delayedExecutor(IDLE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
 
     /** @param server this node's; available before the first request */
     public StateTransfer(Supplier<RaftServer> server) {
@@ -60,7 +62,11 @@ public final class StateTransfer {
                     "node " + nodeId + " is no member of group " + groupId + ", as far as is known here"));
         }
         var transport = (PeerTransport) server.get().getServerRpc();
-        return StateDownload.start(groupId, request -> transport.fetchState(member, request).orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS))
+        return StateDownload.start(
+                        groupId,
+                        request -> transport
+                                .fetchState(member, request)
+                                .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS))
                 // Not on the thread that reads the connection: assembling a large state takes a while.
                 .thenApplyAsync(state -> Optional.of(Bytes.buffer(state)).filter(ByteBuffer::hasRemaining));
     }
@@ -70,7 +76,8 @@ public final class StateTransfer {
      * be read.
      */
     public ByteString handle(ByteString request) {
-        try { return served.chunk(StateRequest.decode(request)).encode();
+        try {
+            return served.chunk(StateRequest.decode(request)).encode();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

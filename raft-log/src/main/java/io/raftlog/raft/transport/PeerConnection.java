@@ -85,7 +85,7 @@ final class PeerConnection {
             if (!found.equals(name)) {
                 throw new IOException("node " + found + " answers there");
             }
-            } catch (IOException e) {
+        } catch (IOException e) {
             close(e);
             throw e;
         }

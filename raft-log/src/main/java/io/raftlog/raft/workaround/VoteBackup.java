@@ -74,7 +74,10 @@ public final class VoteBackup {
     /** Reads the backup in a group's directory; changes nothing. */
     public static VoteBackupContent read(Disk disk, Path directory) throws IOException {
         Optional<ByteBuffer> bytes = bytes(disk, directory);
-        Path path = directory.resolve(FILE); if (bytes.isEmpty()) { return new VoteBackupContent.Unreadable(path + " is missing"); }
+        Path path = directory.resolve(FILE);
+        if (bytes.isEmpty()) {
+            return new VoteBackupContent.Unreadable(path + " is missing");
+        }
         List<Slot> sound = soundSlots(path, bytes.get());
         if (sound.isEmpty()) {
             return new VoteBackupContent.Unreadable(path + " is damaged");

@@ -8,7 +8,6 @@ import java.util.Optional;
  * <p>Part of {@link VoteBackup}.
  */
 public sealed interface VoteBackupContent {
-    
 
     /** The backup is damaged or missing. It is missing in a new replica, which has no vote to lose. */
     record Unreadable(String why) implements VoteBackupContent {}

@@ -21,12 +21,12 @@ class ChecksummedFileProperties {
     private static final int MAGIC = 0x01020304;
     private static final int VERSION = 3;
 
-    private ForgetfulDisk disk = new ForgetfulDisk();
+    private SimulatedDisk disk = new SimulatedDisk();
     private ChecksummedFile file = new ChecksummedFile(disk, PATH, MAGIC, VERSION);
 
     @BeforeTry
     void onAnEmptyDisk() {
-        disk = new ForgetfulDisk();
+        disk = new SimulatedDisk();
         disk.createDirectories(DIRECTORY);
         file = new ChecksummedFile(disk, PATH, MAGIC, VERSION);
     }
@@ -47,7 +47,7 @@ class ChecksummedFileProperties {
                 file.write(content(written + 1, random));
                 written++;
             }
-        } catch (ForgetfulDisk.CrashedException e) {
+        } catch (SimulatedDisk.CrashedException e) {
             // The simulated power cut.
         }
         disk.crash(random);

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.random.RandomGenerator;
 
 /**
  * An in-memory disk that keeps every change until it is forced, and so knows all states that a power cut can leave, see
@@ -57,23 +58,26 @@ public final class SimulatedDisk implements Disk {
         void before(String operation) throws IOException;
     }
 
+    /** Thrown by every change after the count of {@link #crashAfter} has run out. */
+    public static final class CrashedException extends IOException {
+        private static final long serialVersionUID = 1L;
+    }
+
     private final Set<Path> directories = new HashSet<>();
     private final Map<Path, Content> names = new TreeMap<>();
     private final Map<Path, Content> durableNames = new TreeMap<>();
     private final List<Change> pending = new ArrayList<>();
     private Step step = operation -> {};
     private boolean failNextForce;
+    private int changesUntilCrash = Integer.MAX_VALUE;
+    private long bytesRead;
 
     public SimulatedDisk() {}
 
     /** A disk with these files, all durable. */
     SimulatedDisk(Set<Path> directories, Map<Path, byte[]> files) {
         this.directories.addAll(directories);
-        files.forEach((name, bytes) -> {
-            Content content = new Content(bytes);
-            names.put(name, content);
-            durableNames.put(name, content);
-        });
+        files.forEach(this::place);
     }
 
     public void beforeEachStep(Step step) {
@@ -86,6 +90,59 @@ public final class SimulatedDisk implements Disk {
      */
     public void failNextForce() {
         failNextForce = true;
+    }
+
+    /** Allows this many more changes. Later ones fail until {@link #crash} is called. */
+    public void crashAfter(int changes) {
+        changesUntilCrash = changes;
+    }
+
+    /** Simulates a power cut that loses every unforced change. */
+    public void crash() {
+        restartAs(CrashStates.of(this).worst());
+    }
+
+    /** Simulates a power cut that keeps a random subset of the unforced changes. */
+    public void crash(RandomGenerator random) {
+        restartAs(CrashStates.of(this).any(random));
+    }
+
+    private void restartAs(SimulatedDisk state) {
+        names.clear();
+        durableNames.clear();
+        pending.clear();
+        names.putAll(state.names);
+        durableNames.putAll(state.names);
+        failNextForce = false;
+        changesUntilCrash = Integer.MAX_VALUE;
+    }
+
+    private void beforeChange(String operation) throws IOException {
+        if (changesUntilCrash <= 0) {
+            throw new CrashedException();
+        }
+        changesUntilCrash--;
+        step.before(operation);
+    }
+
+    /** Creates or replaces a file, durably, as if another process had written it. */
+    public void place(Path file, byte[] bytes) {
+        Content content = new Content(bytes.clone());
+        pending.remove(new Unlink(file));
+        names.put(file, content);
+        durableNames.put(file, content);
+    }
+
+    public byte[] contentOf(Path file) {
+        return Objects.requireNonNull(names.get(file)).current.clone();
+    }
+
+    public boolean exists(Path file) {
+        return names.containsKey(file);
+    }
+
+    public long bytesRead() {
+        return bytesRead;
     }
 
     Set<Path> directories() {
@@ -127,7 +184,7 @@ public final class SimulatedDisk implements Disk {
 
     @Override
     public DiskFile create(Path file) throws IOException {
-        step.before("create " + file);
+        beforeChange("create " + file);
         if (names.containsKey(file)) {
             throw new FileAlreadyExistsException(file.toString());
         }
@@ -151,7 +208,7 @@ public final class SimulatedDisk implements Disk {
 
     @Override
     public void rename(Path from, Path to) throws IOException {
-        step.before("rename " + from + " to " + to);
+        beforeChange("rename " + from + " to " + to);
         Content content = names.remove(from);
         if (content == null) {
             throw new FileNotFoundException(from.toString());
@@ -162,7 +219,7 @@ public final class SimulatedDisk implements Disk {
 
     @Override
     public void delete(Path file) throws IOException {
-        step.before("delete " + file);
+        beforeChange("delete " + file);
         if (names.remove(file) != null) {
             pending.add(new Unlink(file));
         }
@@ -170,7 +227,7 @@ public final class SimulatedDisk implements Disk {
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
-        step.before("sync " + directory);
+        beforeChange("sync " + directory);
         if (fails()) {
             pending.removeIf(change -> isIn(directory, change));
             throw new IOException("sync of " + directory + " failed");
@@ -242,7 +299,7 @@ public final class SimulatedDisk implements Disk {
 
         @Override
         public void write(List<ByteBuffer> buffers, long position) throws IOException {
-            step.before("write to " + name);
+            beforeChange("write to " + name);
             ByteBuffer all = ByteBuffer.allocate(
                     buffers.stream().mapToInt(ByteBuffer::remaining).sum());
             buffers.forEach(buffer -> all.put(buffer.duplicate()));
@@ -257,12 +314,13 @@ public final class SimulatedDisk implements Disk {
             if (count > 0) {
                 target.put(content.current, (int) position, count);
             }
+            bytesRead += count;
             return count;
         }
 
         @Override
         public void force() throws IOException {
-            step.before("force " + name);
+            beforeChange("force " + name);
             pending.removeIf(change -> isOf(content, change));
             if (fails()) {
                 throw new IOException("force of " + name + " failed");
@@ -272,7 +330,7 @@ public final class SimulatedDisk implements Disk {
 
         @Override
         public void truncate(long size) throws IOException {
-            step.before("truncate " + name);
+            beforeChange("truncate " + name);
             if (size < content.current.length) {
                 content.current = Arrays.copyOf(content.current, (int) size);
                 pending.add(new Resize(content, (int) size));

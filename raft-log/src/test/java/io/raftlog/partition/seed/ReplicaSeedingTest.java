@@ -1,11 +1,10 @@
 package io.raftlog.partition.seed;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -13,7 +12,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ReplicaSeedingTest {
-    private static final Duration DEADLINE = Duration.ofSeconds(60);
 
     @TempDir
     private Path folder;
@@ -34,7 +32,7 @@ class ReplicaSeedingTest {
                 () -> Long.MAX_VALUE,
                 Runnable::run,
                 (directory, manifest, wanted) -> {})) {
-            await().atMost(DEADLINE).until(() -> seeding.ready(List.of(2, 3), 7).isEmpty() && asked.size() >= 3);
+            await().until(() -> seeding.ready(List.of(2, 3), 7).isEmpty() && asked.size() >= 3);
         }
 
         assertThat(asked).startsWith(2, 3, 2);

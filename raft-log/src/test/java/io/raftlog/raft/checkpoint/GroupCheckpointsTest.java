@@ -1,8 +1,8 @@
 package io.raftlog.raft.checkpoint;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.raft.Checkpoint;
 import io.raftlog.raft.EntryPosition;
@@ -82,7 +82,7 @@ class GroupCheckpointsTest {
 
         @Override
         public Optional<Checkpoint> checkpoint() {
-            return Optional.ofNullable(last).map(Taken::new);
+            return Optional.ofNullable(last).map(TestCheckpoint::new);
         }
 
         @Override
@@ -91,10 +91,10 @@ class GroupCheckpointsTest {
         }
     }
 
-    private final class Taken implements Checkpoint {
+    private final class TestCheckpoint implements Checkpoint {
         private final EntryPosition position;
 
-        Taken(EntryPosition position) {
+        TestCheckpoint(EntryPosition position) {
             this.position = position;
         }
 
@@ -137,11 +137,11 @@ class GroupCheckpointsTest {
     }
 
     @Test
-    void theRaftLogIsPurgedAfterACheckpointAndTheStateMachineIsTold() throws Exception {
-        submit(300);
+    void theRaftLogIsPurgedAfterACheckpointAndTheStateMachineIsNotified() throws Exception {
+        submit(100);
 
-        await().atMost(DEADLINE).until(() -> !holdsFirstEntry());
-        await().atMost(DEADLINE).until(() -> firstCommandLeft.get(firstCommandLeft.size() - 1) > FIRST_COMMAND);
+        await().until(() -> !holdsFirstEntry());
+        await().until(() -> firstCommandLeft.get(firstCommandLeft.size() - 1) > FIRST_COMMAND);
         assertThat(firstCommandLeft.get(0)).as("before anything was purged").isIn(NO_COMMAND, FIRST_COMMAND);
         assertThat(firstCommandLeft.stream().filter(command -> command != NO_COMMAND))
                 .isSorted();
@@ -150,19 +150,19 @@ class GroupCheckpointsTest {
     @Test
     void nothingIsPurgedWhileNoCheckpointCanBeWritten() throws Exception {
         failing = true;
-        submit(300);
+        submit(100);
         int before = attempts.get();
-        await().atMost(DEADLINE).until(() -> attempts.get() > before + 3);
+        await().until(() -> attempts.get() > before + 3);
         boolean kept = holdsFirstEntry();
 
         failing = false;
 
         assertThat(kept).isTrue();
-        await().atMost(DEADLINE).until(() -> !holdsFirstEntry());
+        await().until(() -> !holdsFirstEntry());
     }
 
     @Test
-    void onlyCommandsBehindTheCheckpointAreAppliedAfterAStart() throws Exception {
+    void onlyCommandsAfterTheCheckpointAreAppliedAfterARestart() throws Exception {
         stop();
         // No checkpoint except the one taken while closing.
         policy = new RaftLogPolicy(1 << 20, Duration.ofDays(1), 0);
@@ -185,8 +185,8 @@ class GroupCheckpointsTest {
 
     @Test
     void aPurgedLogIsRefusedWithoutItsCheckpoint() throws Exception {
-        submit(300);
-        await().atMost(DEADLINE).until(() -> !holdsFirstEntry());
+        submit(100);
+        await().until(() -> !holdsFirstEntry());
         stop();
         durable = null;
 

@@ -49,7 +49,8 @@ class GateDecisionTest {
     }
 
     @Test
-    void aNewReplicaOpens() throws IOException { copy = VoteBackup.read(new LocalDisk(), group);
+    void aNewReplicaOpens() throws IOException {
+        copy = VoteBackup.read(new LocalDisk(), group);
         assertThat(decide()).isEqualTo(new Open());
 
         mark = NO_MARK;
@@ -218,7 +219,8 @@ class GateDecisionTest {
     }
 
     @Test
-    void missingDamagedOrOldVotesWithoutABackupAreQuarantined() throws IOException { copy = new VoteBackupContent.Unreadable("votes.copy is missing");
+    void missingDamagedOrOldVotesWithoutABackupAreQuarantined() throws IOException {
+        copy = new VoteBackupContent.Unreadable("votes.copy is missing");
         new SyntheticRaftLog(group, 0, List.of(5, 5, 5));
         Path votes = group.resolve("current/raft-meta");
 

@@ -75,7 +75,8 @@ class HostileGateFilesProperties {
         Files.write(directory.resolve(VoteBackup.FILE), copy);
 
         try {
-            assertThat(VoteBackup.read(new LocalDisk(), directory)).isNotEqualTo(new VoteBackupContent.Unreadable(directory.resolve(VoteBackup.FILE) + " is missing"));
+            assertThat(VoteBackup.read(new LocalDisk(), directory))
+                    .isNotEqualTo(new VoteBackupContent.Unreadable(directory.resolve(VoteBackup.FILE) + " is missing"));
         } catch (NewerFormatException refused) {
             assertThat(refused).hasMessageContaining(VoteBackup.FILE);
         }

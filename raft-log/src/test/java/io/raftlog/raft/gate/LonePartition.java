@@ -1,8 +1,8 @@
 package io.raftlog.raft.gate;
 
+import static io.raftlog.raft.Polling.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.log.StoredBatches;
 import io.raftlog.model.PartitionId;
@@ -12,6 +12,7 @@ import io.raftlog.partition.PartitionReplica;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.GroupQuarantinedException;
 import io.raftlog.raft.LoopbackMembers;
+import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.host.RaftHost;
@@ -46,6 +47,10 @@ final class LonePartition implements AutoCloseable {
     private static final PartitionReplica.Settings SETTINGS =
             new PartitionReplica.Settings(4 << 10, 1024, Integer.MAX_VALUE);
 
+    /** Tests depend on where the last checkpoint is. */
+    private static final RaftLogPolicy NO_PERIODIC_CHECKPOINTS =
+            new RaftLogPolicy(1 << 20, Duration.ofDays(1_000), 4 << 20);
+
     private final Path directory;
     private final ExecutorService executor = Executors.newSingleThreadExecutor();
     private @Nullable RaftHost host;
@@ -69,7 +74,8 @@ final class LonePartition implements AutoCloseable {
             throw new AssertionError(reason, cause);
         };
         var address = LoopbackMembers.alone().address();
-        var config = new RaftHost.Config(1, directory.resolve("raft"), address, Duration.ofMillis(100), failStop);
+        var config = new RaftHost.Config(
+                1, directory.resolve("raft"), address, Duration.ofMillis(100), failStop, NO_PERIODIC_CHECKPOINTS);
         var started = RaftHost.start(config, group -> open().machine());
         host = started;
         try {
@@ -95,9 +101,7 @@ final class LonePartition implements AutoCloseable {
 
     private PartitionReplica writable() {
         PartitionReplica opened = Objects.requireNonNull(replica);
-        await().atMost(DEADLINE)
-                .pollInterval(Duration.ofMillis(10))
-                .until(() -> opened.status().orElseThrow().writable());
+        await().until(() -> opened.status().orElseThrow().writable());
         return opened;
     }
 
@@ -144,10 +148,8 @@ final class LonePartition implements AutoCloseable {
 
     /** Waits until the durable mark has the last entry of the Raft log. */
     void awaitMark() {
-        await().atMost(DEADLINE)
-                .untilAsserted(() -> assertThat(DurableMark.read(files(directory)))
-                        .isEqualTo(new DurableMarkContent.At(
-                                RaftLogScanner.lastEntry(raftLog(directory), Long.MAX_VALUE))));
+        await().untilAsserted(() -> assertThat(DurableMark.read(files(directory)))
+                .isEqualTo(new DurableMarkContent.At(RaftLogScanner.lastEntry(raftLog(directory), Long.MAX_VALUE))));
     }
 
     /** Copies what is on disk now, which is what a killed process leaves. */

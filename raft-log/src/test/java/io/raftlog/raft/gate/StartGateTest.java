@@ -1,5 +1,6 @@
 package io.raftlog.raft.gate;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -202,9 +203,8 @@ class StartGateTest {
         try (DurableMark mark = admit(ReplicaHistory.UNKNOWN).orElseThrow()) {
             mark.advance(new EntryPosition(1, 2));
 
-            org.awaitility.Awaitility.await()
-                    .untilAsserted(() -> assertThat(DurableMark.read(log()))
-                            .isEqualTo(new DurableMarkContent.At(new EntryPosition(1, 2))));
+            await().untilAsserted(() ->
+                    assertThat(DurableMark.read(log())).isEqualTo(new DurableMarkContent.At(new EntryPosition(1, 2))));
         }
     }
 

@@ -157,7 +157,8 @@ class VoteRepairTest {
         new SyntheticRaftLog(group, 0, List.of(5));
         var half = new VoteBackupContent.Of(
                 new SavedVote(new Vote(4, "n2"), Optional.empty(), false), Optional.of("one half is damaged"));
-        for (var reading : List.of(half, new VoteBackupContent.Unreadable("all zeros"), VoteBackup.read(new LocalDisk(), group))) {
+        for (var reading :
+                List.of(half, new VoteBackupContent.Unreadable("all zeros"), VoteBackup.read(new LocalDisk(), group))) {
             for (String sound : List.of("term=4\nvotedFor=n2\n", "term=4\nvotedFor=n3\n")) {
                 Files.writeString(VoteFiles.vote(current()), sound);
                 copy = reading;
@@ -199,7 +200,8 @@ class VoteRepairTest {
 
         copy = new VoteBackupContent.Unreadable("it is all zeros");
         assertThat(reason(decide())).contains("raft-meta is damaged").contains("it is all zeros");
-        copy = VoteBackup.read(new LocalDisk(), group); assertThat(reason(decide())).contains("raft-meta is damaged").contains("votes.copy is missing");
+        copy = VoteBackup.read(new LocalDisk(), group);
+        assertThat(reason(decide())).contains("raft-meta is damaged").contains("votes.copy is missing");
         copy = new VoteBackupContent.Of(
                 new SavedVote(new Vote(4, "n2"), Optional.empty(), false), Optional.of("one half is damaged"));
         assertThat(reason(decide())).contains("raft-meta is damaged").contains("one half is damaged");

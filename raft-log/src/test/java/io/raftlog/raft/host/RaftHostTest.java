@@ -1,8 +1,8 @@
 package io.raftlog.raft.host;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.FailStop;
@@ -79,11 +79,10 @@ class RaftHostTest {
                 assertThat(host.groups()).containsExactly(GROUP);
             }
 
-            await().atMost(DEADLINE)
-                    .until(() -> hosts.stream()
-                            .anyMatch(host -> host.status(GROUP)
-                                    .filter(RaftGroupStatus::leaderReady)
-                                    .isPresent()));
+            await().until(() -> hosts.stream()
+                    .anyMatch(host -> host.status(GROUP)
+                            .filter(RaftGroupStatus::leaderReady)
+                            .isPresent()));
             ByteBuffer reply = hosts.get(0)
                     .submit(GROUP, members, ByteBuffer.wrap(new byte[] {1, 2, 3}), DEADLINE)
                     .get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
@@ -142,7 +141,7 @@ class RaftHostTest {
             try (RaftHost back = start(first)) {
                 assertThat(host.peers().unreachable(first, Optional.empty())).isPresent();
                 assertThat(host.peers().unreachable(first, Optional.empty()))
-                        .as("it was looked for where it was at first")
+                        .as("the original address is used again")
                         .isEmpty();
             }
         }
@@ -163,8 +162,9 @@ class RaftHostTest {
         }
     }
 
+    @Slow("waits for an attempt to time out")
     @Test
-    void aRejectionDoesNotSayWhatBecameOfAnEarlierAttempt() throws Exception {
+    void aRejectionAfterATimedOutAttemptLeavesTheOutcomeUnknown() throws Exception {
         List<RaftMember> members = LoopbackMembers.of(2);
         RaftMember here = members.get(0);
         try (RaftHost host = start(here);
@@ -203,7 +203,7 @@ class RaftHostTest {
             }
 
             // Their threads keep some buffers of their own.
-            await().atMost(DEADLINE).until(() -> directMemory() - before < longest);
+            await().until(() -> directMemory() - before < longest);
             assertThat(submit(host, members, longest)).succeedsWithin(DEADLINE);
         }
     }
@@ -223,7 +223,7 @@ class RaftHostTest {
                 .sum();
     }
 
-    @Slow("waits until a transfer is given up")
+    @Slow("waits for fifty transfers to time out")
     @Test
     void aFailedLeadershipTransferDoesNotBlockProposals() throws Exception {
         List<RaftMember> members = LoopbackMembers.of(3);
@@ -235,16 +235,16 @@ class RaftHostTest {
             for (RaftHost host : hosts) {
                 host.addGroup(GROUP, members);
             }
-            RaftHost first = await().atMost(DEADLINE).until(() -> leader(hosts), host -> host != null);
-            int gone = hosts.indexOf(first) == 2 ? 1 : 3;
+            RaftHost first = await().until(() -> leader(hosts), host -> host != null);
+            int stopped = hosts.indexOf(first) == 2 ? 1 : 3;
             assertThat(propose(first, members)).succeedsWithin(DEADLINE);
-            hosts.remove(gone - 1).close();
+            hosts.remove(stopped - 1).close();
 
             for (int transfer = 0; transfer < 50; transfer++) {
-                RaftHost leader = await().atMost(DEADLINE).until(() -> leader(hosts), host -> host != null);
-                boolean yes = leader.transferLeadership(GROUP, gone, Duration.ofMillis(50))
+                RaftHost leader = await().until(() -> leader(hosts), host -> host != null);
+                boolean transferred = leader.transferLeadership(GROUP, stopped, Duration.ofMillis(50))
                         .get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
-                assertThat(yes).isFalse();
+                assertThat(transferred).isFalse();
             }
 
             assertThat(propose(hosts.get(0), members)).succeedsWithin(DEADLINE);
@@ -261,28 +261,21 @@ class RaftHostTest {
         List<RaftHost> hosts = new ArrayList<>();
         try {
             for (RaftMember member : members) {
-                hosts.add(start(member));
+                hosts.add(start(member, NEVER));
             }
             for (RaftHost host : hosts) {
                 host.addGroup(GROUP, members);
             }
             assertThat(propose(hosts.get(0), members)).succeedsWithin(DEADLINE);
-            await().atMost(DEADLINE).until(() -> sameEntries(hosts));
-            for (int i = 0; i < hosts.size(); i++) {
-                hosts.get(i).close();
-                hosts.set(i, start(members.get(i), NEVER));
-            }
-            RaftHost first = await().atMost(DEADLINE).until(() -> leader(hosts), host -> host != null);
-            assertThat(propose(first, members)).succeedsWithin(DEADLINE);
-            await().atMost(DEADLINE).until(() -> sameEntries(hosts));
+            await().until(() -> sameEntries(hosts));
+            RaftHost first = await().until(() -> leader(hosts), host -> host != null);
             hosts.remove(first);
             first.close();
 
             assertThat(hosts.get(0).position(GROUP).orElseThrow().voters()).containsExactlyInAnyOrder(1, 2, 3);
             assertThat(hosts.get(0).startElection(GROUP)).isTrue();
 
-            await().atMost(DEADLINE)
-                    .until(() -> leader(hosts), host -> hosts.get(0).equals(host));
+            await().until(() -> leader(hosts), host -> hosts.get(0).equals(host));
             assertThat(propose(hosts.get(1), members)).succeedsWithin(DEADLINE);
             assertThat(hosts.get(0).startElection(GROUP)).isFalse();
         } finally {
@@ -307,8 +300,8 @@ class RaftHostTest {
                 host.addGroup(GROUP, members);
             }
             assertThat(propose(hosts.get(0), members)).succeedsWithin(DEADLINE);
-            await().atMost(DEADLINE).until(() -> sameEntries(hosts));
-            RaftHost leader = await().atMost(DEADLINE).until(() -> leader(hosts), host -> host != null);
+            await().until(() -> sameEntries(hosts));
+            RaftHost leader = await().until(() -> leader(hosts), host -> host != null);
             Set<Object> failed = ConcurrentHashMap.newKeySet();
             CodeInjectionForTesting.put(APPEND, (follower, from, details) -> {
                 boolean entries = ((AppendEntriesRequestProto) details[1]).getEntriesCount() > 0;
@@ -323,7 +316,8 @@ class RaftHostTest {
                     Objects.requireNonNull(machines.get(leader)).group.join();
             assertThat(group.propose(ByteBuffer.wrap(new byte[] {1, 2, 3}), List.of()))
                     .succeedsWithin(DEADLINE);
-            assertThat(failed).hasSize(2);
+            // The commit needs only one follower.
+            await().until(() -> failed.size() == 2);
         } finally {
             CodeInjectionForTesting.remove(APPEND);
             for (RaftHost host : hosts) {

@@ -92,14 +92,14 @@ class LargeStateTest {
     void aLargeStateArrivesWholeAndDoesNotDisturbOtherCalls() {
         CompletableFuture<Optional<ByteBuffer>> pending = client.fetchState(BLOCKED, 2, DEADLINE);
 
-        assertThat(client.fetchState(LARGE, 2, DEADLINE)).succeedsWithin(DEADLINE).isEqualTo(Optional.of(large));
+        assertThat(client.fetchState(LARGE, 2, DEADLINE))
+                .succeedsWithin(DEADLINE)
+                .isEqualTo(Optional.of(large));
 
         assertThat(pending).isNotDone();
         release.countDown();
         assertThat(pending).succeedsWithin(DEADLINE).isEqualTo(Optional.of(small));
     }
-
-    
 
     private static byte[] random(int size) {
         byte[] bytes = new byte[size];

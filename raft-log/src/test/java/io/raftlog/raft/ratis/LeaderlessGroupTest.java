@@ -1,7 +1,7 @@
 package io.raftlog.raft.ratis;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.FailStop;
@@ -84,9 +84,7 @@ class LeaderlessGroupTest {
             throw new IllegalStateException("not heard");
         });
         startAll();
-        RaftHost unheard = await().atMost(DEADLINE)
-                .until(this::leading, Optional::isPresent)
-                .orElseThrow();
+        RaftHost unheard = await().until(this::leading, Optional::isPresent).orElseThrow();
 
         hosts.remove(unheard);
         unheard.close();
@@ -99,7 +97,7 @@ class LeaderlessGroupTest {
     void aFailedCandidateCanStartAnotherElection() throws Exception {
         startAll();
         assertThat(propose(hosts.get(0))).succeedsWithin(DEADLINE);
-        await().atMost(DEADLINE).until(this::allHaveTheSame);
+        await().until(this::allHaveTheSame);
         RaftHost dead = leading().orElseThrow();
         hosts.remove(dead);
         dead.close();
@@ -110,13 +108,12 @@ class LeaderlessGroupTest {
         });
 
         assertThat(successor.startElection(GROUP)).isTrue();
-        await().atMost(DEADLINE).until(() -> status(successor).term() > term);
+        await().until(() -> status(successor).term() > term);
         CodeInjectionForTesting.remove(VOTE);
 
         // The third member still regards the dead node as leader, so it would refuse a pre-vote.
-        await().atMost(DEADLINE)
-                .until(() -> successor.startElection(GROUP) || status(successor).leader());
-        await().atMost(DEADLINE).until(() -> status(successor).leaderReady());
+        await().until(() -> successor.startElection(GROUP) || status(successor).leader());
+        await().until(() -> status(successor).leaderReady());
         assertThat(propose(hosts.get(1))).succeedsWithin(DEADLINE);
     }
 
@@ -124,7 +121,7 @@ class LeaderlessGroupTest {
     void aReplicaThatDoesNotHearTheLeaderRequestsPreVotesButDoesNotReplaceIt() throws Exception {
         startAll();
         assertThat(propose(hosts.get(0))).succeedsWithin(DEADLINE);
-        await().atMost(DEADLINE).until(this::allHaveTheSame);
+        await().until(this::allHaveTheSame);
         RaftHost leader = leading().orElseThrow();
         long term = status(leader).term();
         int deaf = leader == hosts.get(0) ? 1 : 0;
@@ -143,12 +140,12 @@ class LeaderlessGroupTest {
 
         hosts.get(deaf).close();
         hosts.set(deaf, start(members.get(deaf)));
-        await().atMost(DEADLINE).until(() -> asked.getOrDefault(deafId, 0) >= 3 * OTHERS);
+        await().until(() -> asked.getOrDefault(deafId, 0) >= 3 * OTHERS);
         CodeInjectionForTesting.remove(APPEND);
 
         // The next heartbeat is minutes away.
         assertThat(propose(leader)).succeedsWithin(DEADLINE);
-        await().atMost(DEADLINE).until(() -> status(hosts.get(deaf)).leaderId() != 0);
+        await().until(() -> status(hosts.get(deaf)).leaderId() != 0);
         assertThat(status(leader).leader()).isTrue();
         assertThat(hosts).allSatisfy(host -> assertThat(status(host).term()).isEqualTo(term));
         assertThat(asked).containsOnlyKeys(deafId);

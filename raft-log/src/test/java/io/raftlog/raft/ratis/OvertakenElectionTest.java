@@ -39,6 +39,10 @@ class OvertakenElectionTest {
     private Path folder;
 
     private final List<String> halts = new CopyOnWriteArrayList<>();
+
+    /** The sizes of the applied commands. */
+    private final List<Integer> appliedSizes = new CopyOnWriteArrayList<>();
+
     private final CompletableFuture<RatisGroup> opened = new CompletableFuture<>();
 
     @Test
@@ -50,7 +54,7 @@ class OvertakenElectionTest {
             await().atMost(DEADLINE).until(() -> {
                 // Its own election ends at once, since no other member answers.
                 synchronized (division) {
-                    return RatisCandidate.ofThisRatis().startElection(division) && isRefusedToLead(division);
+                    return RatisCandidate.ofThisRatis().startElection(division) && failsToBecomeLeader(division);
                 }
             });
 
@@ -65,7 +69,6 @@ class OvertakenElectionTest {
         try (RaftHost host = start(alone)) {
             host.addGroup(GROUP, List.of(alone));
             assertThat(propose(host, alone)).succeedsWithin(DEADLINE);
-            long last = opened.join().lastIndex();
 
             beginElection(opened.join().division());
 
@@ -74,10 +77,12 @@ class OvertakenElectionTest {
                             .get(DEADLINE.toSeconds(), TimeUnit.SECONDS))
                     .rootCause()
                     .hasMessageContaining("elected in term");
-            assertThat(opened.join().lastIndex()).isEqualTo(last);
+
             // It was told to step down, and rejects proposals until it does.
             await().atMost(DEADLINE)
                     .untilAsserted(() -> assertThat(propose(host, alone)).succeedsWithin(DEADLINE));
+            // A single replica commits whatever it has appended.
+            assertThat(appliedSizes).contains(3).doesNotContain(2);
             assertThat(halts).isEmpty();
         }
     }
@@ -95,7 +100,7 @@ class OvertakenElectionTest {
     }
 
     /** Like a candidate that has won. Returns whether that failed. */
-    private static boolean isRefusedToLead(RaftServer.Division division) throws ReflectiveOperationException {
+    private static boolean failsToBecomeLeader(RaftServer.Division division) throws ReflectiveOperationException {
         Method changeToLeader = division.getClass().getDeclaredMethod("changeToLeader");
         changeToLeader.setAccessible(true);
         try {
@@ -131,6 +136,7 @@ class OvertakenElectionTest {
 
         @Override
         public ByteBuffer apply(EntryPosition position, ByteBuffer command) {
+            appliedSizes.add(command.remaining());
             return command.duplicate();
         }
     }

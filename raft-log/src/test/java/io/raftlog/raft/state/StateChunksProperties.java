@@ -46,7 +46,8 @@ class StateChunksProperties {
         CompletableFuture<ByteString> call(ByteString request) {
             try {
                 replies++;
-                return CompletableFuture.completedFuture(served.chunk(StateRequest.decode(request)).encode());
+                return CompletableFuture.completedFuture(
+                        served.chunk(StateRequest.decode(request)).encode());
             } catch (IOException e) {
                 return CompletableFuture.failedFuture(e);
             }
@@ -89,9 +90,8 @@ class StateChunksProperties {
         var source = new Source(state, chunkBytes);
         int at = changed % state.length;
 
-        CompletableFuture<ByteString> read = source.read(reply -> source.replies == at / chunkBytes + 1
-                ? flipped(reply, HEADER_BYTES + at % chunkBytes, bit)
-                : reply);
+        CompletableFuture<ByteString> read = source.read(reply ->
+                source.replies == at / chunkBytes + 1 ? flipped(reply, HEADER_BYTES + at % chunkBytes, bit) : reply);
 
         assertThat(read).failsWithin(DEADLINE).withThrowableThat().withMessageContaining("CRC");
     }
@@ -183,8 +183,6 @@ class StateChunksProperties {
 
         assertThat(source.read()).succeedsWithin(DEADLINE).isEqualTo(source.state);
     }
-
-    
 
     @Example
     void aStateAnnouncedAsTooLargeIsRejectedBeforeItIsReceived() {

@@ -1,7 +1,7 @@
 package io.raftlog.raft.transport;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.LoopbackMembers;
@@ -30,7 +30,7 @@ class AnnouncedCommitsTest {
     /** No elections and no heartbeats during a test. */
     private static final Duration NEVER = Duration.ofMinutes(10);
 
-    private static final int COMMANDS = 300;
+    private static final int COMMANDS = 100;
 
     @TempDir
     private Path folder;

@@ -1,8 +1,8 @@
 package io.raftlog.raft.transport;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -198,7 +198,7 @@ class PeerConnectionTest {
         CompletableFuture<ByteString> call = connection.call(FrameKind.APPEND, number(1));
         connection.closeIfSilentFor(DEADLINE.toNanos());
         assertThat(connection.isBroken()).as("before its time").isFalse();
-        await().atMost(DEADLINE).until(() -> {
+        await().until(() -> {
             connection.closeIfSilentFor(1);
             return connection.isBroken();
         });
@@ -249,15 +249,9 @@ class PeerConnectionTest {
     }
 
     private PeerListener listen(PeerListener.Calls calls) throws IOException {
-        var listener = PeerListener.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), freePort()), calls);
+        var listener = PeerListener.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), calls);
         opened.add(listener);
         return listener;
-    }
-
-    private static int freePort() throws IOException {
-        try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 
     private PeerConnection connect(PeerListener listener) throws IOException {

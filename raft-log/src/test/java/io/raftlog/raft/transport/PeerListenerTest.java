@@ -1,7 +1,7 @@
 package io.raftlog.raft.transport;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -61,7 +61,7 @@ class PeerListenerTest {
         Thread asking = new Thread(() -> ask(greedy, MANY_CALLS));
         asking.start();
 
-        await().atMost(DEADLINE).until(() -> {
+        await().until(() -> {
             listener.closeStuckFor(TimeUnit.SECONDS.toNanos(1));
             return !asking.isAlive();
         });

@@ -93,6 +93,7 @@ class QuietThreadsTest {
     }
 
     /** Ratis may ignore the first heartbeat that a read asks for, and wait for the group's next one. */
+    @Slow("waits for several heartbeat intervals")
     @Test
     void aRequestedHeartbeatIsFollowedByMore() throws Exception {
         startGroup(ELECTION_TIMEOUT);

@@ -1,12 +1,13 @@
 package io.raftlog.raft.watchdog;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.host.RaftHost;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -39,13 +40,11 @@ class UnexpectedCloseTest {
 
             propose(host, alone);
 
-            await().atMost(DEADLINE)
-                    .untilAsserted(() -> assertThat(halts)
-                            .anySatisfy(halt -> assertThat(halt)
-                                    .startsWith("apply of entry")
-                                    .contains("in group", "a hole"))
-                            .anySatisfy(halt -> assertThat(halt).contains("closed a group unexpectedly"))
-                            .anySatisfy(halt -> assertThat(halt).contains("found by the watchdog")));
+            await().untilAsserted(() -> assertThat(halts)
+                    .anySatisfy(halt ->
+                            assertThat(halt).startsWith("apply of entry").contains("in group", "a hole"))
+                    .anySatisfy(halt -> assertThat(halt).contains("closed a group unexpectedly"))
+                    .anySatisfy(halt -> assertThat(halt).contains("found by the watchdog")));
         }
     }
 
@@ -65,6 +64,7 @@ class UnexpectedCloseTest {
         assertThat(halts).isEmpty();
     }
 
+    @Slow("waits for the watchdog")
     @Test
     void aReplicaWhoseLockIsNeverReleasedHaltsTheProcess() throws Exception {
         RaftMember alone = LoopbackMembers.alone();
@@ -76,9 +76,8 @@ class UnexpectedCloseTest {
             try (Watchdog watchdog = new Watchdog(groups::vitals, this::halt, 1)) {
                 synchronized (host.raftServer().getDivision(RaftGroupId.valueOf(GROUP))) {
                     watchdog.start();
-                    await().atMost(DEADLINE)
-                            .untilAsserted(() -> assertThat(halts)
-                                    .anySatisfy(halt -> assertThat(halt).contains("lock of the Raft server")));
+                    await().untilAsserted(() -> assertThat(halts)
+                            .anySatisfy(halt -> assertThat(halt).contains("lock of the Raft server")));
                 }
             }
         }

@@ -1,7 +1,7 @@
 package io.raftlog.raft.workaround;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.log.disk.Disk;
 import java.io.IOException;
