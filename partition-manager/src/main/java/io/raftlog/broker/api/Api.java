@@ -1,0 +1,87 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.broker.runtime.NodeMeter;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The entry for every client request of every protocol. It authorizes the caller, checks that the node is ready, runs
+ * the handler and counts the result.
+ *
+ * <p>Thread-safe.
+ */
+public final class Api {
+    /** The {@code code} label of a request that succeeded. */
+    public static final String OK = "ok";
+
+    private final Authorizer authorizer;
+    private final ServingGate gate;
+    private final NodeMeter meter;
+
+    public Api(Authorizer authorizer, ServingGate gate, NodeMeter meter) {
+        this.authorizer = authorizer;
+        this.gate = gate;
+        this.meter = meter;
+    }
+
+    /**
+     * Starts a request on the calling thread, so the requests of a connection keep their order. Never throws.
+     *
+     * @return the handler's own future, so cancelling it cancels a long poll
+     */
+    public <Q, R> CompletableFuture<R> call(Endpoint<Q, R> endpoint, Caller caller, Q request) {
+        CompletableFuture<R> response = start(endpoint, caller, request);
+        if (meter != NodeMeter.NONE) {
+            response.whenComplete((result, failure) -> {
+                if (failure == null) {
+                    endpoint.reportResult(result, code -> meter.answered(endpoint.name(), code));
+                } else if (!response.isCancelled()) {
+                    meter.answered(endpoint.name(), label(failure));
+                }
+            });
+        }
+        return response;
+    }
+
+    private <Q, R> CompletableFuture<R> start(Endpoint<Q, R> endpoint, Caller caller, Q request) {
+        try {
+            Optional<Refusal> refusal = admit(caller, endpoint.permissions(request), endpoint.requiresReadyNode());
+            return refusal.isPresent() ? endpoint.refuse(request, refusal.get()) : endpoint.handle(caller, request);
+        } catch (RuntimeException | Error e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    /** Admits a side effect of a request, such as creating a missing topic. Returns why it is refused. */
+    public Optional<Refusal> admit(Caller caller, Permission permission) {
+        return admit(caller, List.of(permission), true);
+    }
+
+    /** Authorizes first: the reason why a node is not ready is not for every caller to see. */
+    private Optional<Refusal> admit(Caller caller, List<Permission> permissions, boolean requiresReadyNode) {
+        for (Permission permission : permissions) {
+            Optional<Refusal> denied = authorizer.check(caller, permission);
+            if (denied.isPresent()) {
+                return denied;
+            }
+        }
+        return requiresReadyNode ? gate.refusal() : Optional.empty();
+    }
+
+    /** Counts a request that its listener could not parse. */
+    public void countMalformed(String endpoint, String code) {
+        meter.answered(endpoint, code);
+    }
+
+    /** The {@code code} label of a failure. */
+    public static String label(Throwable failure) {
+        return RequestException.find(failure)
+                .map(RequestException::code)
+                .orElse(ErrorCode.INTERNAL)
+                .label();
+    }
+}

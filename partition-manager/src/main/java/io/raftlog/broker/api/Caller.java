@@ -1,0 +1,17 @@
+package io.raftlog.broker.api;
+
+import java.net.InetAddress;
+
+/**
+ * The sender of a request, as its listener has authenticated it.
+ *
+ * <p>Immutable.
+ *
+ * @param principal in Kafka's form, such as {@code User:alice}
+ */
+public record Caller(String principal, InetAddress address) {
+    /** A caller that has not logged in. There are no users yet, so every caller is anonymous. */
+    public static Caller anonymous(InetAddress address) {
+        return new Caller("User:ANONYMOUS", address);
+    }
+}

@@ -1,0 +1,37 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.protocol.Refusal;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * One type of request of one protocol, as its listener declares it to the {@link Api}.
+ *
+ * <p>Thread-safe.
+ *
+ * @param <Q> the request
+ * @param <R> the response
+ */
+public interface Endpoint<Q, R> {
+    /** The {@code method} label in the request metrics. */
+    String name();
+
+    /** The caller must have all of these. */
+    List<Permission> permissions(Q request);
+
+    /** Whether requests are refused while the node starts or stops. */
+    boolean requiresReadyNode();
+
+    /** Runs an admitted request. It may throw or fail with a {@link RequestException}. */
+    CompletableFuture<R> handle(Caller caller, Q request);
+
+    /** Responds to a request that was not admitted. */
+    default CompletableFuture<R> refuse(Q request, Refusal refusal) {
+        return new RequestException(refusal).toFuture();
+    }
+
+    /** Reports {@link Api#OK} or the first error of the response, once for each message that the client receives. */
+    void reportResult(R response, Consumer<String> result);
+}

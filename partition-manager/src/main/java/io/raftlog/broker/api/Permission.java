@@ -1,0 +1,60 @@
+package io.raftlog.broker.api;
+
+import java.util.UUID;
+
+/**
+ * An operation on a resource, as in Kafka's ACLs (KIP-11).
+ *
+ * <p>Immutable.
+ */
+public record Permission(Operation operation, Resource resource) {
+    /** The name of all resources of a type. A request that lists them names this one. */
+    public static final String ANY = "*";
+
+    /** Each operation creates its permissions: {@code READ.group("billing")}. */
+    public enum Operation {
+        READ,
+        WRITE,
+        CREATE,
+        DELETE,
+        ALTER,
+        DESCRIBE,
+        DESCRIBE_CONFIGS,
+        ALTER_CONFIGS,
+        IDEMPOTENT_WRITE,
+        CLUSTER_ACTION;
+
+        public Permission cluster() {
+            return new Permission(this, new Resource.Cluster());
+        }
+
+        public Permission topic(String name) {
+            return new Permission(this, new Resource.Topic(name));
+        }
+
+        public Permission topic(UUID id) {
+            return new Permission(this, new Resource.TopicId(id));
+        }
+
+        public Permission group(String id) {
+            return new Permission(this, new Resource.Group(id));
+        }
+
+        public Permission transactionalId(String id) {
+            return new Permission(this, new Resource.TransactionalId(id));
+        }
+    }
+
+    /** A resource as the request names it. It need not exist. */
+    public sealed interface Resource {
+        record Cluster() implements Resource {}
+
+        record Topic(String name) implements Resource {}
+
+        record TopicId(UUID id) implements Resource {}
+
+        record Group(String id) implements Resource {}
+
+        record TransactionalId(String id) implements Resource {}
+    }
+}

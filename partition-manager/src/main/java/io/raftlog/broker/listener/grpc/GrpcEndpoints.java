@@ -1,0 +1,182 @@
+package io.raftlog.broker.listener.grpc;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.grpc.Grpc;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ServerCalls;
+import io.raftlog.broker.api.Api;
+import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.api.Endpoint;
+import io.raftlog.broker.api.Permission;
+import io.raftlog.broker.runtime.Protos;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.common.Futures;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.Error;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Binds gRPC methods to handlers. Every bound method passes through the {@link Api}.
+ *
+ * <p>Filled before the server starts, and immutable from then on.
+ */
+final class GrpcEndpoints {
+    private static final Logger LOG = LoggerFactory.getLogger(GrpcEndpoints.class);
+    private static final String ERROR_FIELD = "error";
+
+    /** An endpoint of the gRPC protocol. */
+    record Method<Q, R>(
+            MethodDescriptor<Q, ?> descriptor,
+            boolean requiresReadyNode,
+            Function<Q, List<Permission>> needs,
+            BiFunction<Caller, Q, CompletableFuture<R>> handler,
+            BiConsumer<R, Consumer<String>> results)
+            implements Endpoint<Q, R> {
+        @Override
+        public String name() {
+            return String.valueOf(descriptor.getBareMethodName());
+        }
+
+        @Override
+        public List<Permission> permissions(Q request) {
+            return needs.apply(request);
+        }
+
+        @Override
+        public CompletableFuture<R> handle(Caller caller, Q request) {
+            return handler.apply(caller, request);
+        }
+
+        @Override
+        public void reportResult(R response, Consumer<String> result) {
+            results.accept(response, result);
+        }
+    }
+
+    private final Api api;
+    private final Map<String, ServerServiceDefinition.Builder> services = new LinkedHashMap<>();
+
+    GrpcEndpoints(Api api) {
+        this.api = api;
+    }
+
+    Api api() {
+        return api;
+    }
+
+    /** Binds a unary method that needs a ready node. A failure is sent in the response's field {@code error}. */
+    <Q, R extends Message> void unary(
+            MethodDescriptor<Q, R> method,
+            Function<Q, List<Permission>> permissions,
+            BiFunction<Caller, Q, CompletableFuture<R>> handler) {
+        unary(method, true, permissions, handler, errorField(method));
+    }
+
+    /** @param errorResponse creates the response to a failed request; it may throw a gRPC status instead */
+    <Q, R extends Message> void unary(
+            MethodDescriptor<Q, R> method,
+            boolean requiresReadyNode,
+            Function<Q, List<Permission>> permissions,
+            BiFunction<Caller, Q, CompletableFuture<R>> handler,
+            BiFunction<Q, Error, R> errorResponse) {
+        var endpoint = new Method<Q, R>(
+                method, requiresReadyNode, permissions, handler, (response, result) -> result.accept(label(response)));
+        bind(
+                method,
+                caller -> ServerCalls.asyncUnaryCall((request, out) -> api.call(endpoint, caller, request)
+                        .exceptionally(failure -> errorResponse.apply(request, error(endpoint.name(), failure)))
+                        .whenComplete((response, status) -> {
+                            if (status == null) {
+                                out.onNext(response);
+                                out.onCompleted();
+                            } else {
+                                out.onError(status);
+                            }
+                        })));
+    }
+
+    /** Binds a method that streams or can be cancelled. Its handler must pass each request to {@link Api#call}. */
+    <Q, R> void bind(MethodDescriptor<Q, R> method, Function<Caller, ServerCallHandler<Q, R>> handler) {
+        services.computeIfAbsent(String.valueOf(method.getServiceName()), ServerServiceDefinition::builder)
+                .addMethod(
+                        method, (call, headers) -> handler.apply(caller(call)).startCall(call, headers));
+    }
+
+    List<ServerServiceDefinition> services() {
+        return services.values().stream()
+                .map(ServerServiceDefinition.Builder::build)
+                .toList();
+    }
+
+    private static Caller caller(ServerCall<?, ?> call) {
+        return Caller.anonymous(
+                call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress remote
+                                && remote.getAddress() != null
+                        ? remote.getAddress()
+                        : InetAddress.getLoopbackAddress());
+    }
+
+    /** Creates error responses for a method whose response has the field {@code error}. */
+    @SuppressWarnings("unchecked") // The builder of a message builds the same type.
+    static <Q, R extends Message> BiFunction<Q, Error, R> errorField(MethodDescriptor<Q, R> method) {
+        R prototype =
+                Objects.requireNonNull(((PrototypeMarshaller<R>) method.getResponseMarshaller()).getMessagePrototype());
+        FieldDescriptor field = Objects.requireNonNull(
+                prototype.getDescriptorForType().findFieldByName(ERROR_FIELD), method.getFullMethodName());
+        return (request, error) ->
+                (R) prototype.toBuilder().setField(field, error).build();
+    }
+
+    /** The error to send for a failure. Unexpected exceptions are logged here, and nowhere else. */
+    static Error error(String method, Throwable failure) {
+        return RequestException.find(failure).map(Protos::error).orElseGet(() -> {
+            Throwable cause = Futures.cause(failure);
+            LOG.error("{} failed", method, cause);
+            return Protos.error(new Refusal(
+                    ErrorCode.INTERNAL, method + " failed on this node: " + cause, "see the node's log for details"));
+        });
+    }
+
+    /** The label of the first error in a response or in one of its entries. */
+    private static String label(Message response) {
+        int id = firstError(response);
+        return id == 0 ? Api.OK : ErrorCode.ofId(id).map(ErrorCode::label).orElse("unknown");
+    }
+
+    private static int firstError(Message message) {
+        FieldDescriptor own = message.getDescriptorForType().findFieldByName(ERROR_FIELD);
+        if (own != null && message.hasField(own)) {
+            return ((Error) message.getField(own)).getCode();
+        }
+        for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+            boolean hasErrors = field.isRepeated()
+                    && field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
+                    && field.getMessageType().findFieldByName(ERROR_FIELD) != null;
+            for (int i = 0; hasErrors && i < message.getRepeatedFieldCount(field); i++) {
+                int code = firstError((Message) message.getRepeatedField(field, i));
+                if (code != 0) {
+                    return code;
+                }
+            }
+        }
+        return 0;
+    }
+}
