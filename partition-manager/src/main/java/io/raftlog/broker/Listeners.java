@@ -1,10 +1,10 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.api.GroupHandlers;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.config.ConfigKeys;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
-import io.raftlog.broker.group.GroupHandlers;
 import io.raftlog.broker.halt.HaltNote;
 import io.raftlog.broker.listener.grpc.GrpcFront;
 import io.raftlog.broker.listener.grpc.PeerService;

@@ -1,10 +1,10 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.api.GroupHandlers;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.api.ServingGate;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
-import io.raftlog.broker.group.GroupHandlers;
 import io.raftlog.broker.listener.http.HttpAnswer;
 import io.raftlog.broker.listener.http.HttpFront;
 import io.raftlog.broker.metrics.MetricsPage;
@@ -42,7 +42,7 @@ record Monitoring(HttpFront front, NodeMetrics metrics) {
 
     void serve(ServingGate gate, NodeReadiness readiness, Handlers handlers, GroupHandlers groups, Storage storage) {
         front.serve(READY, () -> now(ready(gate, readiness)));
-        front.serve("/metrics", new MetricsPage(metrics, handlers, groups, storage.space())::answer);
+        front.serve("/metrics", new MetricsPage(metrics, handlers, groups.groups(), storage.space())::answer);
     }
 
     void serveCluster(Supplier<CompletableFuture<Node.ClusterHealth>> check) {

@@ -1,6 +1,8 @@
 package io.raftlog.broker;
 
 import io.raftlog.broker.api.AlterTopicHandler;
+import io.raftlog.broker.api.Api;
+import io.raftlog.broker.api.Authorizer;
 import io.raftlog.broker.api.BatchValidation;
 import io.raftlog.broker.api.ByteBudget;
 import io.raftlog.broker.api.ClusterLevelHandler;
@@ -8,6 +10,8 @@ import io.raftlog.broker.api.CompactionHandler;
 import io.raftlog.broker.api.CreateTopicHandler;
 import io.raftlog.broker.api.DeleteTopicHandler;
 import io.raftlog.broker.api.FetchHandler;
+import io.raftlog.broker.api.GroupHandler;
+import io.raftlog.broker.api.GroupHandlers;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.api.InitProducerHandler;
 import io.raftlog.broker.api.ListOffsetsHandler;
@@ -19,6 +23,7 @@ import io.raftlog.broker.api.ProduceHandler;
 import io.raftlog.broker.api.Routing;
 import io.raftlog.broker.api.ServingGate;
 import io.raftlog.broker.api.TopicDescriber;
+import io.raftlog.broker.api.TransactionHandler;
 import io.raftlog.broker.api.TrimHandler;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.MetadataGroup;
@@ -26,26 +31,23 @@ import io.raftlog.broker.cluster.liveness.PartitionLeaders;
 import io.raftlog.broker.cluster.liveness.PeerLinks;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
-import io.raftlog.broker.group.CoordinatorAccess;
-import io.raftlog.broker.group.GroupConsumptionRate;
-import io.raftlog.broker.group.GroupHandlers;
 import io.raftlog.broker.group.hosted.HostedGroups;
 import io.raftlog.broker.group.hosted.KafkaGroups;
 import io.raftlog.broker.listener.grpc.GrpcLeaderQueries;
 import io.raftlog.broker.listener.grpc.PeerService;
 import io.raftlog.broker.listener.kafka.KafkaBackend;
 import io.raftlog.broker.listener.kafka.KafkaFront;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.runtime.NodeThreads;
 import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.broker.storage.LocalPartitions;
 import io.raftlog.broker.storage.LogMaintenance;
 import io.raftlog.broker.storage.LogPolicies;
 import io.raftlog.broker.transaction.TransactionCommands;
+import io.raftlog.broker.transaction.TransactionCoordinator;
 import io.raftlog.broker.transaction.TransactionExpiration;
 import io.raftlog.broker.transaction.TransactionGate;
-import io.raftlog.broker.transaction.TransactionHandlers;
 import io.raftlog.broker.transaction.TransactionMarkers;
-import io.raftlog.broker.transaction.TransactionRequestHandler;
 import io.raftlog.format.Format;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
@@ -58,7 +60,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -92,9 +93,11 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 node.threads().timer(),
                 node.threads().requests());
         Routing routing = new Routing(config.nodeId(), storage.replicas(), metadata, consensus.liveness()::suspects);
-        TransactionHandlers transactions = transactions(node, storage, consensus, coordinator);
+        TransactionCommands commands = startTransactionTasks(node, storage, consensus, coordinator);
+        var transactionGate = new TransactionGate(
+                node.images(), commands, node.threads().timer(), node.threads().requests(), node.clock());
         Handlers handlers =
-                handlers(node, storage, consensus, logs, gate, readiness, metadata, routing, transactions.gate());
+                handlers(node, storage, consensus, logs, gate, readiness, metadata, routing, transactionGate);
         GrpcLeaderQueries reads = node.resources()
                 .add(new GrpcLeaderQueries(
                         config.nodeId(),
@@ -103,12 +106,24 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                         handlers.listOffsets(),
                         handlers.fetch(),
                         node.threads().timer()));
-        GroupHandlers groups = GroupHandlers.create(
-                new CoordinatorAccess(config.nodeId(), coordinator, metadata, gate),
-                config.timing().groups(),
-                reads,
-                new GroupConsumptionRate(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime())),
-                new TransactionRequestHandler(transactions, handlers.initProducer(), node.clock()));
+        var transactions = new TransactionCoordinator(
+                commands,
+                transactionGate,
+                node.images(),
+                config.transactions(),
+                () -> handlers.initProducer().handle().thenApply(Answer::orThrow),
+                node.clock());
+        var groups = new GroupHandlers(
+                new Api(Authorizer.ALLOW_ALL, gate, node.meter()),
+                new GroupHandler(
+                        config.nodeId(),
+                        coordinator,
+                        transactions,
+                        metadata,
+                        reads,
+                        config.timing().groups(),
+                        System::nanoTime),
+                new TransactionHandler(transactions, coordinator::epoch, metadata, InstantSource.system()));
         // Before the first heartbeat, which carries the address: port 0 is only known once it is bound.
         Optional<NodeAddress> kafkaAddress = config.kafka().isEmpty()
                 ? Optional.empty()
@@ -119,7 +134,8 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                         consensus,
                         handlers,
                         new KafkaGroups(coordinator, node.images()),
-                        transactions,
+                        groups,
+                        transactionGate,
                         metadata));
         long incarnation = incarnation();
         PeerService peers = node.resources()
@@ -237,7 +253,8 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
             Consensus consensus,
             Handlers handlers,
             KafkaGroups groups,
-            TransactionHandlers transactions,
+            GroupHandlers coordinators,
+            TransactionGate transactionGate,
             MetadataAccess metadata)
             throws NodeStartException {
         CompletableFuture<NodeAddress> address = new CompletableFuture<>();
@@ -255,16 +272,17 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                                 consensus.liveness(),
                                 node.threads().timer(),
                                 node.threads().requests(),
-                                transactions)));
+                                coordinators,
+                                transactionGate)));
         address.complete(settings.advertised().orElse(front.address()));
         LOG.info("node {} serves Kafka clients at {}", node.config().nodeId(), address.join());
         return address.join();
     }
 
     /** Also on a node without a port for Kafka: the partitions that it leads need markers. */
-    private static TransactionHandlers transactions(
+    private static TransactionCommands startTransactionTasks(
             NodeContext node, Storage storage, Consensus consensus, HostedGroups coordinator) {
-        // Most nodes': one whose clock jumps must not end all open transactions.
+        // Use cluster time, so that one node's clock jump cannot expire all transactions.
         InstantSource clock = node.clock();
         TransactionCommands commands = new TransactionCommands(consensus.metadata());
         TransactionMarkers markers =
@@ -285,16 +303,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                     return TransactionExpiration.INTERVAL;
                 }))
                 .wake();
-        return new TransactionHandlers(
-                commands,
-                new TransactionGate(
-                        node.images(),
-                        commands,
-                        node.threads().timer(),
-                        node.threads().requests(),
-                        clock),
-                node.images(),
-                node.config().transactions());
+        return commands;
     }
 
     private static PartitionLeaders.Told led(LocalPartitions partitions) {

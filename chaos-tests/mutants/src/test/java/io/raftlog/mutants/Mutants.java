@@ -217,14 +217,14 @@ final class Mutants {
             new Mutant(
                     "M12",
                     "the last commit wins, whatever was committed before",
-                    List.of(in(Detectors.HOSTED + "CommitRules", "goesBack")
+                    List.of(in(Detectors.HOSTED + "CommitRules", "rewinds")
                             .whole()
                             .becomes(Detectors.HOSTED + "CoordinatorBugs#mayGoBack")),
                     coordinators("acknowledged after|to be greater than or equal to")),
             new Mutant(
                     "M13",
                     "a member is told of a partition that another still has",
-                    List.of(in(Detectors.HOSTED + "GroupOperations", "tellAgain")
+                    List.of(in(Detectors.HOSTED + "GroupOperations", "unacknowledgedAssignment")
                             .calls(Detectors.HOSTED + "GroupIndex", "assigned")
                             .becomes(Detectors.HOSTED + "CoordinatorBugs#target")),
                     coordinators("has it too")),

@@ -33,7 +33,7 @@ final class TransactionMutants {
             new Mutant(
                     "M15-offsets",
                     "offsets of a transaction are committed with the one before it",
-                    List.of(in(HOSTED + "GroupLogPartition", "requireFitting")
+                    List.of(in(HOSTED + "GroupLogPartition", "requireMatchingPhase")
                             .calls(HOSTED + "GroupLogPartition$OffsetTransactions", "has")
                             .becomes(HOSTED + "CoordinatorBugs#anyPhase")),
                     new Detector(

@@ -106,8 +106,7 @@ class ArchitectureRules {
                         "io.raftlog.broker.group.hosted..",
                         "io.raftlog.broker.listener.kafka..",
                         "io.raftlog.tools.bench.kafka..",
-                        "io.raftlog.verify.kafka..")
-                .should()
+                        "io.raftlog.verify.kafka..").and().doNotHaveFullyQualifiedName("io.raftlog.broker.config.GroupSettings").should()
                 .dependOnClassesThat(resideInAPackage("org.apache.kafka..")
                         .and(DescribedPredicate.not(resideInAPackage("org.apache.kafka.common.config.."))))
                 .check(PRODUCTION);
@@ -121,7 +120,7 @@ class ArchitectureRules {
                 .should()
                 .dependOnClassesThat(resideInAPackage("io.raftlog.broker.group.hosted..")
                         .and(DescribedPredicate.not(simpleName("HostedGroups")
-                                .or(simpleName("GroupSettings"))
+                                
                                 .or(simpleName("KafkaGroups")))))
                 .check(PRODUCTION);
     }

@@ -2,7 +2,6 @@ package io.raftlog.broker.config;
 
 import static io.raftlog.broker.config.ConfigSource.broken;
 
-import io.raftlog.broker.group.hosted.GroupSettings;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.RaftLogPolicy;
@@ -232,12 +231,15 @@ public record NodeConfig(
         }
 
         private GroupSettings groups() throws NodeStartException {
+            Duration sessionTimeout = Duration.ofMillis(number(ConfigKeys.GROUP_SESSION_TIMEOUT_MS));
             Set<String> kafkaKeys = GroupConfigKeys.DEFINITIONS.names();
-            var groups = GroupSettings.of(
-                    Duration.ofMillis(number(ConfigKeys.GROUP_SESSION_TIMEOUT_MS)),
-                    limitOrByHeap(ConfigKeys.GROUP_MAX_GROUPS, 8 << 10, 1_000_000),
-                    number(ConfigKeys.GROUP_MAX_MEMBERS),
-                    limitOrByHeap(ConfigKeys.GROUP_MAX_OFFSETS, 2 << 10, 2_000_000),
+            var groups = new GroupSettings(
+                    sessionTimeout.dividedBy(10),
+                    sessionTimeout,
+                    new GroupLimits(
+                            limitOrByHeap(ConfigKeys.GROUP_MAX_GROUPS, 8 << 10, 1_000_000),
+                            number(ConfigKeys.GROUP_MAX_MEMBERS),
+                            limitOrByHeap(ConfigKeys.GROUP_MAX_OFFSETS, 2 << 10, 2_000_000)),
                     Duration.ofMinutes(number(ConfigKeys.OFFSETS_RETENTION_MINUTES)),
                     kafkaKeys.stream().collect(Collectors.toMap(key -> key, this::number)));
             // The defaults fit together, and the check loads Kafka's coordinator, which slows a start.

@@ -1,72 +1,95 @@
 package io.raftlog.broker.group;
 
-import io.raftlog.broker.group.ConsumerGroupInfo.Description;
-import io.raftlog.broker.group.ConsumerGroupInfo.Listed;
-import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
-import io.raftlog.broker.group.GroupHeartbeats.Heartbeat;
-import io.raftlog.broker.group.GroupHeartbeats.HeartbeatReply;
-import io.raftlog.broker.group.GroupHeartbeats.MemberEpoch;
-import io.raftlog.broker.group.GroupOffsets.AllOffsets;
 import io.raftlog.broker.group.GroupOffsets.Commit;
-import io.raftlog.broker.group.GroupOffsets.Committed;
+import io.raftlog.broker.group.GroupOffsets.MemberEpoch;
+import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.GroupOffsets.PastReset;
-import io.raftlog.broker.group.GroupOffsets.Reset;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.GroupHeartbeatRequest;
+import io.raftlog.protocol.v1.GroupHeartbeatResponse;
+import io.raftlog.protocol.v1.GroupInfo;
+import io.raftlog.protocol.v1.ListedGroup;
+import io.raftlog.protocol.v1.Rebalance;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The coordinator of consumer groups. Its state is replicated by the metadata group, and only the one on that group's
- * leader answers; all others refuse with {@code NOT_COORDINATOR}. A change is on disk on a majority when it is
- * answered.
+ * The coordinator of consumer groups. Its state is replicated by the metadata group, and only the coordinator on that
+ * group's leader serves requests; all others fail with {@code NOT_COORDINATOR}. A change is on disk on a majority when its
+ * future completes. Futures fail with {@link RequestException}.
  *
  * <p>Thread-safe.
  */
 public interface GroupCoordinator {
-    CompletableFuture<Answer<HeartbeatReply>> heartbeat(Heartbeat heartbeat);
+    /** The member epoch of a heartbeat that joins the group (KIP-848). */
+    int JOIN_EPOCH = 0;
+
+    /** The member epoch of a heartbeat that leaves the group. */
+    int LEAVE_EPOCH = -1;
+
+    /** The member epoch with which a static member leaves and keeps its partitions until its session expires. */
+    int STATIC_LEAVE_EPOCH = -2;
 
     /**
-     * Completes with true as soon as the member's next heartbeat would change its assignment: the member should send
-     * one at once. Completes with false after {@code longest}, or when the same member calls this again.
+     * Handles a valid heartbeat. The response has {@link #LEAVE_EPOCH} also if the member was removed because it exceeded
+     * its progress timeout.
      */
-    CompletableFuture<Answer<Boolean>> news(String groupId, UUID memberId, Duration longest);
+    CompletableFuture<GroupHeartbeatResponse> heartbeat(GroupHeartbeatRequest request, InetAddress clientAddress);
 
     /**
-     * Commits the offsets of partitions that the member owns, unless they go back. Does not check them against the end
-     * offsets. Check and commit are atomic within a group.
+     * Completes with true as soon as the member's next heartbeat would change its assignment. Completes with false after
+     * the timeout, or when the same member calls this again.
      */
-    CompletableFuture<Answer<Committed>> commit(Commit commit);
-
-    /** @param member refused if it is fenced; empty: no check */
-    CompletableFuture<Answer<AllOffsets>> offsets(String groupId, Optional<MemberEpoch> member);
+    CompletableFuture<Boolean> awaitAssignmentChange(String groupId, UUID memberId, Duration timeout);
 
     /**
-     * As {@link #offsets}, of these partitions. Refused while a transaction with an offset of one of them is not decided:
-     * a member that began at the present offset could process records again whose output becomes visible.
+     * Commits the offsets of partitions that the member owns, unless they are lower than the committed ones. Does not
+     * check them against the end offsets. Check and commit are atomic within a group.
+     *
+     * @return the refused offsets; all others are committed
      */
-    CompletableFuture<Answer<AllOffsets>> stableOffsets(
+    CompletableFuture<Map<PartitionId, Refusal>> commit(Commit commit);
+
+    /** All committed offsets. Fails if the given member is fenced. */
+    CompletableFuture<GroupOffsets> offsets(String groupId, Optional<MemberEpoch> member);
+
+    /**
+     * As {@link #offsets}, for these partitions. Fails while an undecided transaction has an offset of one of them: a
+     * member that started at the committed offset could reprocess records whose output then becomes visible (KIP-447).
+     */
+    CompletableFuture<GroupOffsets> stableOffsets(
             String groupId, Optional<MemberEpoch> member, Collection<PartitionId> partitions);
 
-    CompletableFuture<Answer<List<Listed>>> list();
+    /** All groups, ordered by id. */
+    CompletableFuture<List<ListedGroup>> list();
 
-    CompletableFuture<Answer<Description>> describe(String groupId);
+    /** The group, without {@code coordinator_id}. */
+    CompletableFuture<GroupInfo> describe(String groupId);
 
-    /** The newest first. */
-    CompletableFuture<Answer<List<Rebalance>>> history(String groupId);
+    /** The group's rebalances, newest first. */
+    CompletableFuture<List<Rebalance>> history(String groupId);
 
-    /** Changes the offsets of a group without members, and keeps the former ones for an undo. */
-    CompletableFuture<Answer<Committed>> reset(Reset reset);
+    /**
+     * Sets the offsets of a group without members, and stores the previous ones for an undo.
+     *
+     * @param offsets a negative offset deletes the committed one
+     * @return the refused offsets
+     */
+    CompletableFuture<Map<PartitionId, Refusal>> reset(String groupId, List<Offset> offsets);
 
-    /** The last reset, unless it was undone. */
-    CompletableFuture<Answer<PastReset>> lastReset(String groupId);
+    /** The last reset. Fails if there was none, or if it was undone. */
+    CompletableFuture<PastReset> lastReset(String groupId);
 
-    /** Undoes the last reset, if it is this one. */
-    CompletableFuture<Answer<Committed>> undo(String groupId, PastReset reset);
+    /** Undoes the given reset if it is still the last one, and returns the refused offsets. */
+    CompletableFuture<Map<PartitionId, Refusal>> undo(String groupId, PastReset reset);
 
-    CompletableFuture<Answer<String>> delete(String groupId);
+    CompletableFuture<Void> delete(String groupId);
 }

@@ -1,89 +1,72 @@
 package io.raftlog.broker.group;
 
-import io.raftlog.broker.group.GroupHeartbeats.MemberEpoch;
-import io.raftlog.broker.group.GroupHeartbeats.Origin;
 import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.model.PartitionId;
-import io.raftlog.protocol.Refusal;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Committed offsets of a group, and changes to them. */
-public final class GroupOffsets {
-    private GroupOffsets() {}
+/**
+ * The committed offsets of a group.
+ *
+ * <p>Immutable.
+ *
+ * @param initialPartitionCounts by topic id, how many partitions the topic had when the group began to read it
+ */
+public record GroupOffsets(Map<PartitionId, Offset> offsets, Map<UUID, Integer> initialPartitionCounts) {
+    public GroupOffsets {
+        offsets = Map.copyOf(offsets);
+        initialPartitionCounts = Map.copyOf(initialPartitionCounts);
+    }
+
+    /** The committed offset of a partition, or {@link Offset#none}. */
+    public Offset of(PartitionId partition, String topic) {
+        return offsets.getOrDefault(partition, Offset.none(partition, topic));
+    }
 
     /**
-     * @param topic name of the partition's topic
+     * A group's offset in one partition.
+     *
+     * @param topic the name of the partition's topic, by which the coordinator stores offsets
+     * @param offset -1 if there is none
      * @param leaderEpoch -1 if unknown
      */
-    public record Offset(PartitionId partition, String topic, long offset, int leaderEpoch, String metadata) {}
+    public record Offset(PartitionId partition, String topic, long offset, int leaderEpoch, String metadata) {
+        public static final Comparator<Offset> BY_PARTITION = Comparator.comparing(Offset::topic)
+                .thenComparing(offset -> offset.partition().partition());
+
+        public static Offset none(PartitionId partition, String topic) {
+            return new Offset(partition, topic, -1, -1, "");
+        }
+    }
+
+    /** A member and the epoch that it claims. */
+    public record MemberEpoch(UUID memberId, int epoch) {}
 
     /**
-     * @param member who commits; empty: a caller that is not a member, allowed while the group has none
+     * Offsets that were checked against their partitions, and are to be committed.
+     *
+     * @param member empty for a caller that is not a member, which is allowed while the group has none
      * @param rewind whether an offset may be lower than the committed one
-     * @param transaction in which the offsets are committed, all or none: they count once it is
+     * @param transaction if present, the offsets are accepted all or none, and take effect when it commits
      */
     public record Commit(
             String groupId,
             Optional<MemberEpoch> member,
-            Origin origin,
             List<Offset> offsets,
             boolean rewind,
             Optional<TransactionalProducer> transaction) {
-        public Commit(
-                String groupId, Optional<MemberEpoch> member, Origin origin, List<Offset> offsets, boolean rewind) {
-            this(groupId, member, origin, offsets, rewind, Optional.empty());
-        }
-
         public Commit {
             offsets = List.copyOf(offsets);
         }
     }
 
-    /**
-     * The result of a commit.
-     *
-     * @param refused by partition; all others were committed
-     */
-    public record Committed(Map<PartitionId, Refusal> refused) {
-        public Committed {
-            refused = Map.copyOf(refused);
-        }
-    }
-
-    /**
-     * All committed offsets of a group.
-     *
-     * @param topicSizes by topic id: how many partitions it had when the group began to read it
-     */
-    public record AllOffsets(Map<PartitionId, Offset> offsets, Map<UUID, Integer> topicSizes) {
-        public AllOffsets {
-            offsets = Map.copyOf(offsets);
-            topicSizes = Map.copyOf(topicSizes);
-        }
-    }
-
-    /**
-     * New offsets for a group without members. The former ones are kept for an undo.
-     *
-     * @param to an offset below 0 deletes the committed one
-     */
-    public record Reset(String groupId, List<Offset> to, Origin origin) {
-        public Reset {
-            to = List.copyOf(to);
-        }
-    }
-
-    /**
-     * A reset that can be undone.
-     *
-     * @param former the offsets before it; below 0: none
-     */
-    public record PastReset(long atMs, List<Offset> former) {
+    /** A reset that can be undone, with the offsets from before it. */
+    public record PastReset(long atMs, List<Offset> previous) {
         public PastReset {
-            former = List.copyOf(former);
+            previous = List.copyOf(previous);
         }
     }
 }

@@ -1,6 +1,6 @@
 /**
- * Consumer groups for the protocol fronts: requests, answers and checks that need no coordinator, and {@link
- * io.raftlog.broker.group.GroupCoordinator}, which hides how groups are coordinated.
+ * Consumer groups: {@link io.raftlog.broker.group.GroupCoordinator} and the values that it takes and returns. The
+ * implementation is in {@code hosted}.
  */
 @NullMarked
 package io.raftlog.broker.group;

@@ -3,9 +3,9 @@ package io.raftlog.broker.metrics;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
-import io.raftlog.broker.group.ConsumerGroupInfo.Cause;
-import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
-import io.raftlog.broker.group.GroupLagHandler.PartitionLag;
+import io.raftlog.protocol.v1.PartitionLag;
+import io.raftlog.protocol.v1.Rebalance;
+import io.raftlog.protocol.v1.RebalanceCause;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -17,25 +17,25 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The metrics of consumer groups. They are told by the node that coordinates the groups.
+ * The metrics of consumer groups. Only the coordinator reports them.
  *
  * <p>Confined to one scrape at a time.
  */
 final class GroupMeters {
     /** Pairs of group and topic; those with the largest lag are shown. */
-    private static final int MOST_SHOWN = 1_000;
+    private static final int MAX_SERIES = 1_000;
 
     private final Gauges gauges;
     private final MeterRegistry registry;
     private final Map<String, Rebalances> counted = new HashMap<>();
-    private boolean begun;
+    private boolean initialized;
 
     /** The lag of a group in one topic; -1: that of a partition is unknown. */
     private record TopicLag(Tags tags, long records, long behindMs) {}
 
-    /** What was counted of a group. */
+    /** A group's counters, and the last generation that they include. */
     private static final class Rebalances {
-        private final Map<Cause, Counter> counters = new EnumMap<>(Cause.class);
+        private final Map<RebalanceCause, Counter> counters = new EnumMap<>(RebalanceCause.class);
         private int lastEpoch;
     }
 
@@ -46,14 +46,13 @@ final class GroupMeters {
 
     void show(List<GroupReport> groups) {
         List<TopicLag> lags = groups.stream()
-                .flatMap(
-                        group -> group.lag().partitions().stream()
-                                .collect(Collectors.groupingBy(PartitionLag::topic))
-                                .entrySet()
-                                .stream()
-                                .map(topic -> sum(group.lag().groupId(), topic.getKey(), topic.getValue())))
+                .flatMap(group -> group.lag().getPartitionsList().stream()
+                        .collect(Collectors.groupingBy(PartitionLag::getTopic))
+                        .entrySet()
+                        .stream()
+                        .map(topic -> sum(group.lag().getGroupId(), topic.getKey(), topic.getValue())))
                 .sorted(Comparator.comparingLong(TopicLag::records).reversed())
-                .limit(MOST_SHOWN)
+                .limit(MAX_SERIES)
                 .toList();
         gauges.set(
                 "raftlog.group.lag.records",
@@ -71,33 +70,36 @@ final class GroupMeters {
     }
 
     private static TopicLag sum(String group, String topic, List<PartitionLag> partitions) {
-        boolean known = partitions.stream().allMatch(lag -> lag.records() >= 0);
-        boolean timed = partitions.stream().allMatch(lag -> lag.behindMs() >= 0);
+        boolean known = partitions.stream().allMatch(lag -> lag.getRecords() >= 0);
+        boolean timed = partitions.stream().allMatch(lag -> lag.getBehindMs() >= 0);
         return new TopicLag(
                 Tags.of("group", group, "topic", topic),
-                known ? partitions.stream().mapToLong(PartitionLag::records).sum() : -1,
+                known ? partitions.stream().mapToLong(PartitionLag::getRecords).sum() : -1,
                 timed
                         ? partitions.stream()
-                                .mapToLong(PartitionLag::behindMs)
+                                .mapToLong(PartitionLag::getBehindMs)
                                 .max()
                                 .orElse(0)
                         : -1);
     }
 
-    /** Counts those since the last scrape. What happened before the first one is not known to be new. */
+    /** Counts the rebalances since the last scrape. The first scrape only sets the baseline. */
     private void countRebalances(List<GroupReport> groups) {
         Set<String> present = new HashSet<>();
         for (GroupReport group : groups) {
-            String id = group.lag().groupId();
+            String id = group.lag().getGroupId();
             present.add(id);
             Rebalances known = counted.computeIfAbsent(id, key -> new Rebalances());
             for (Rebalance rebalance : group.rebalances()) {
-                Counter counter = known.counters.computeIfAbsent(rebalance.cause(), cause -> counter(id, cause));
-                if (begun && rebalance.epoch() > known.lastEpoch) {
+                Counter counter = known.counters.computeIfAbsent(rebalance.getCause(), cause -> counter(id, cause));
+                if (initialized && rebalance.getGroupEpoch() > known.lastEpoch) {
                     counter.increment();
                 }
             }
-            group.rebalances().stream().mapToInt(Rebalance::epoch).max().ifPresent(epoch -> known.lastEpoch = epoch);
+            group.rebalances().stream()
+                    .mapToInt(Rebalance::getGroupEpoch)
+                    .max()
+                    .ifPresent(epoch -> known.lastEpoch = epoch);
         }
         counted.entrySet().removeIf(group -> {
             boolean gone = !present.contains(group.getKey());
@@ -106,13 +108,17 @@ final class GroupMeters {
             }
             return gone;
         });
-        begun = !groups.isEmpty();
+        initialized = !groups.isEmpty();
     }
 
-    private Counter counter(String group, Cause cause) {
+    private Counter counter(String group, RebalanceCause cause) {
         return Counter.builder("raftlog.group.rebalances")
                 .description("Rebalances of a group")
-                .tags("group", group, "cause", cause.name().toLowerCase(Locale.ROOT))
+                .tags(
+                        "group",
+                        group,
+                        "cause",
+                        cause.name().replace("REBALANCE_CAUSE_", "").toLowerCase(Locale.ROOT))
                 .register(registry);
     }
 }

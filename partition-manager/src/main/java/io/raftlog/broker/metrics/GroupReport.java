@@ -1,13 +1,12 @@
 package io.raftlog.broker.metrics;
 
-import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
-import io.raftlog.broker.group.GroupHandlers;
-import io.raftlog.broker.group.GroupLagHandler;
-import io.raftlog.broker.group.GroupLagHandler.Lag;
-import io.raftlog.broker.group.GroupLagHandler.NamedLag;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.api.GroupHandler;
 import io.raftlog.common.Futures;
-import java.util.ArrayList;
+import io.raftlog.protocol.v1.GetGroupHistoryRequest;
+import io.raftlog.protocol.v1.GetGroupHistoryResponse;
+import io.raftlog.protocol.v1.GetGroupLagRequest;
+import io.raftlog.protocol.v1.GroupLag;
+import io.raftlog.protocol.v1.Rebalance;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -16,30 +15,21 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>Immutable.
  *
- * @param rebalances the last ones, the newest first
+ * @param rebalances the most recent ones, newest first
  */
-record GroupReport(Lag lag, List<Rebalance> rebalances) {
-    /** All groups; one that cannot be described now is left out. Empty if this node does not coordinate them. */
-    static CompletableFuture<List<GroupReport>> all(GroupHandlers groups) {
-        return groups.lag().handle(List.of()).thenCompose(answer -> {
-            List<Lag> lags = new ArrayList<>();
-            if (answer instanceof Answer.Given<List<NamedLag>> named) {
-                for (NamedLag group : named.value()) {
-                    if (group.lag() instanceof Answer.Given<Lag> lag) {
-                        lags.add(lag.value());
-                    }
-                }
-            }
-            return Futures.inBatches(
-                    lags,
-                    GroupLagHandler.MAX_GROUPS_IN_FLIGHT,
-                    lag -> groups.query()
-                            .history(lag.groupId(), 0)
-                            .thenApply(history -> new GroupReport(lag, given(history))));
-        });
-    }
-
-    private static List<Rebalance> given(Answer<List<Rebalance>> history) {
-        return history instanceof Answer.Given<List<Rebalance>> given ? given.value() : List.of();
+record GroupReport(GroupLag lag, List<Rebalance> rebalances) {
+    /** All groups, except those that cannot be described now. Fails unless this node is the coordinator. */
+    static CompletableFuture<List<GroupReport>> all(GroupHandler groups) {
+        return groups.lag(GetGroupLagRequest.getDefaultInstance())
+                .thenCompose(response -> Futures.inBatches(
+                        response.getGroupsList().stream()
+                                .filter(lag -> !lag.hasError())
+                                .toList(),
+                        GroupHandler.MAX_GROUPS_IN_FLIGHT,
+                        lag -> groups.history(GetGroupHistoryRequest.newBuilder()
+                                        .setGroupId(lag.getGroupId())
+                                        .build())
+                                .exceptionally(failure -> GetGroupHistoryResponse.getDefaultInstance())
+                                .thenApply(history -> new GroupReport(lag, history.getRebalancesList()))));
     }
 }

@@ -1,9 +1,9 @@
 package io.raftlog.broker.metrics;
 
 import io.raftlog.broker.api.ClusterStatus;
+import io.raftlog.broker.api.GroupHandler;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.api.LocalNodeStatus;
-import io.raftlog.broker.group.GroupHandlers;
 import io.raftlog.broker.listener.http.HttpAnswer;
 import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.storage.DiskSpaceGuard;
@@ -30,14 +30,14 @@ public final class MetricsPage {
 
     private final NodeMetrics metrics;
     private final Handlers handlers;
-    private final GroupHandlers groups;
+    private final GroupHandler groups;
     private final DiskSpaceGuard space;
     private final Gauges gauges;
     private final GroupMeters groupMeters;
     private Asked lastAnswered = new Asked(System.nanoTime(), CompletableFuture.completedFuture(List.of()));
     private Asked asked = lastAnswered;
 
-    public MetricsPage(NodeMetrics metrics, Handlers handlers, GroupHandlers groups, DiskSpaceGuard space) {
+    public MetricsPage(NodeMetrics metrics, Handlers handlers, GroupHandler groups, DiskSpaceGuard space) {
         this.metrics = metrics;
         this.handlers = handlers;
         this.groups = groups;

@@ -20,6 +20,14 @@ public sealed interface Answer<T> {
         }
     }
 
+    /** The value. Throws a refusal as a {@link RequestException}. */
+    default T orThrow() {
+        if (this instanceof Refused<T> refused) {
+            throw new RequestException(refused.refusal(), refused.leader());
+        }
+        return ((Given<T>) this).value();
+    }
+
     static <T> Answer<T> of(T value) {
         return new Given<>(value);
     }

@@ -4,27 +4,27 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A member of a consumer group that writes in transactions. Its transactional id is made of both, so that a list of
- * transactions says whose they are.
+ * A member of a consumer group that writes in transactions. Its transactional id consists of the group id and
+ * the member id, so that a list of transactions shows their owners.
  */
 public record MemberOfGroup(String groupId, UUID memberId) {
-    /** Not in a member id, so the last one ends the group id. */
-    private static final char BETWEEN = '/';
+    /** Does not occur in a member id, so its last occurrence ends the group id. */
+    private static final char SEPARATOR = '/';
 
-    String transactionalId() {
-        return groupId + BETWEEN + memberId;
+    public String transactionalId() {
+        return groupId + SEPARATOR + memberId;
     }
 
-    /** Empty for the id of another producer. */
+    /** Parses a transactional id; empty if it is not that of a group member. */
     public static Optional<MemberOfGroup> of(String transactionalId) {
-        int end = transactionalId.lastIndexOf(BETWEEN);
+        int end = transactionalId.lastIndexOf(SEPARATOR);
         if (end <= 0) {
             return Optional.empty();
         }
         try {
             return Optional.of(new MemberOfGroup(
                             transactionalId.substring(0, end), UUID.fromString(transactionalId.substring(end + 1))))
-                    // The parser also takes texts such as 1-2-3-4-5.
+                    // The parser also accepts strings such as 1-2-3-4-5.
                     .filter(member -> member.transactionalId().equals(transactionalId));
         } catch (IllegalArgumentException e) {
             return Optional.empty();

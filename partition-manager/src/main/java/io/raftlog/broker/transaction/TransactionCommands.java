@@ -15,28 +15,29 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Sends commands to the coordinator of transactions. Those that come while an entry is on its way gather, and become the
- * next one.
+ * Proposes transaction commands to the metadata group. One entry is in flight at a time; commands that arrive meanwhile
+ * are batched into the next one.
  *
  * <p>Thread-safe.
  */
 public final class TransactionCommands {
-    /** Bounds an entry; the rest waits for the next one. */
-    private static final int MOST_IN_ONE = 1_000;
-    /** While the metadata group has no leader, clients ask again and again. */
-    private static final int MOST_WAITING = 10 * MOST_IN_ONE;
 
-    /** Of the transactional ids in an entry, which may be long. */
+    private static final int MAX_COMMANDS_PER_ENTRY = 1_000;
+    /** Bounds the retries that pile up while the metadata group has no leader. */
+    private static final int MAX_QUEUED = 10 * MAX_COMMANDS_PER_ENTRY;
+
+    /** Limits the total length of the transactional ids in an entry. */
     private static final int MAX_ID_CHARACTERS = 256 << 10;
 
-    static final long ANY = 0;
+    static final long ANY_EPOCH = 0;
 
-    private record Waiting(TransactionChange command, long coordinator, CompletableFuture<TransactionReply> reply) {}
+    private record Queued(
+            TransactionChange command, long coordinatorEpoch, CompletableFuture<TransactionReply> reply) {}
 
     private final MetadataGroup group;
     private final long sender = ThreadLocalRandom.current().nextLong();
-    private final List<Waiting> waiting = new ArrayList<>();
-    private boolean busy;
+    private final List<Queued> queue = new ArrayList<>();
+    private boolean inFlight;
     private long entries;
 
     public TransactionCommands(MetadataGroup group) {
@@ -45,49 +46,49 @@ public final class TransactionCommands {
 
     /** Never fails: if the outcome is unknown, the reply is a refusal that says so. */
     public CompletableFuture<TransactionReply> send(TransactionChange command) {
-        return send(command, ANY);
+        return send(command, ANY_EPOCH);
     }
 
     /**
-     * As {@link #send(TransactionChange)}, but without effect once another coordinator has started: the producer has repeated the
-     * command there, and may be in its next transaction.
+     * As {@link #send(TransactionChange)}, but the command is ignored once another coordinator has started. The
+     * producer has retried it there, and may be in its next transaction.
      *
-     * @param coordinator the epoch in which the command was taken
+     * @param coordinatorEpoch the epoch in which this node received the command
      */
-    public CompletableFuture<TransactionReply> send(TransactionChange command, long coordinator) {
-        Waiting one = new Waiting(command, coordinator, new CompletableFuture<>());
+    public CompletableFuture<TransactionReply> send(TransactionChange command, long coordinatorEpoch) {
+        Queued one = new Queued(command, coordinatorEpoch, new CompletableFuture<>());
         synchronized (this) {
-            if (waiting.size() >= MOST_WAITING) {
+            if (queue.size() >= MAX_QUEUED) {
                 return CompletableFuture.completedFuture(new TransactionReply.Refused(Refusal.of(
-                        ErrorCode.METADATA_UNAVAILABLE, MOST_WAITING + " commands wait for the metadata group")));
+                        ErrorCode.METADATA_UNAVAILABLE, MAX_QUEUED + " commands are waiting for the metadata group")));
             }
-            waiting.add(one);
-            if (busy) {
+            queue.add(one);
+            if (inFlight) {
                 return one.reply();
             }
-            busy = true;
+            inFlight = true;
         }
-        sendWaiting();
+        sendQueued();
         return one.reply();
     }
 
-    private void sendWaiting() {
-        List<Waiting> sent = new ArrayList<>();
+    private void sendQueued() {
+        List<Queued> batch = new ArrayList<>();
         long number;
-        long coordinator;
+        long coordinatorEpoch;
         synchronized (this) {
-            if (waiting.isEmpty()) {
-                busy = false;
+            if (queue.isEmpty()) {
+                inFlight = false;
                 return;
             }
-            coordinator = waiting.get(0).coordinator();
+            coordinatorEpoch = queue.get(0).coordinatorEpoch();
             int characters = 0;
-            // Past others: a producer waits for each answer, so its own commands keep their order.
-            for (Iterator<Waiting> all = waiting.iterator();
-                    all.hasNext() && sent.size() < MOST_IN_ONE && characters < MAX_ID_CHARACTERS; ) {
-                Waiting one = all.next();
-                if (one.coordinator() == coordinator) {
-                    sent.add(one);
+            // Skipping commands of other epochs reorders none of one producer, which waits for each response.
+            for (Iterator<Queued> all = queue.iterator();
+                    all.hasNext() && batch.size() < MAX_COMMANDS_PER_ENTRY && characters < MAX_ID_CHARACTERS; ) {
+                Queued one = all.next();
+                if (one.coordinatorEpoch() == coordinatorEpoch) {
+                    batch.add(one);
                     characters += one.command().getId().length();
                     all.remove();
                 }
@@ -97,19 +98,19 @@ public final class TransactionCommands {
         group.propose(Commands.changeTransactions(
                         sender,
                         number,
-                        coordinator,
-                        sent.stream().map(Waiting::command).toList()))
+                        coordinatorEpoch,
+                        batch.stream().map(Queued::command).toList()))
                 .whenComplete((reply, failure) -> {
-                    sendWaiting();
-                    answer(sent, reply, failure);
+                    sendQueued();
+                    complete(batch, reply, failure);
                 });
     }
 
-    private static void answer(List<Waiting> sent, MetadataReply reply, Throwable failure) {
+    private static void complete(List<Queued> batch, MetadataReply reply, Throwable failure) {
         if (reply instanceof MetadataReply.Transactions transactions
-                && transactions.replies().size() == sent.size()) {
-            for (int i = 0; i < sent.size(); i++) {
-                sent.get(i).reply().complete(transactions.replies().get(i));
+                && transactions.replies().size() == batch.size()) {
+            for (int i = 0; i < batch.size(); i++) {
+                batch.get(i).reply().complete(transactions.replies().get(i));
             }
             return;
         }
@@ -120,6 +121,6 @@ public final class TransactionCommands {
                                 ErrorCode.METADATA_UNAVAILABLE,
                                 "the metadata group did not answer: "
                                         + (failure == null ? String.valueOf(reply) : Futures.cause(failure))));
-        sent.forEach(one -> one.reply().complete(unknown));
+        batch.forEach(one -> one.reply().complete(unknown));
     }
 }

@@ -29,19 +29,19 @@ public final class TransactionExpiration {
     /** How often {@link #propose} is to be called. */
     public static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** Between two searches for expired ids, which read all of them. */
+    /** The interval between searches for expired ids. Each search reads all ids. */
     private static final Duration ID_CHECK_INTERVAL = Duration.ofMinutes(1);
 
     private static final int MAX_IDS_PER_COMMAND = 10_000;
-    /** The commands of a call may share an entry. */
+    /** Bounds the size of an entry, which the commands of one call may share. */
     private static final int MAX_IDS_PER_CALL = 5 * MAX_IDS_PER_COMMAND;
 
-    /** Counters, and the parts of UUIDs. */
+    /** Matches counters and the parts of UUIDs. */
     private static final Pattern NUMBER = Pattern.compile("(?<!\\p{Alnum})\\p{XDigit}++(?!\\p{Alnum})");
 
     private static final Pattern SUBTASK_AND_CHECKPOINT = Pattern.compile("-\\d{1,5}-\\d{1,19}$");
 
-    private record Open(long producerId, long number) {}
+    private record TransactionKey(long producerId, long number) {}
 
     /** @param newer how many ids of its series were used after it */
     private record Unused(Transaction transaction, int newer) {}
@@ -49,7 +49,7 @@ public final class TransactionExpiration {
     private final TransactionLimits limits;
     private final InstantSource clock;
     private final LongSupplier nanoTime;
-    private Map<Open, Long> deadlinesNanos = Map.of();
+    private Map<TransactionKey, Long> deadlinesNanos = Map.of();
     private long lastIdCheckNanos;
     private CompletableFuture<?> proposed = CompletableFuture.completedFuture(null);
 
@@ -79,30 +79,30 @@ public final class TransactionExpiration {
                                 ID_CHECK_INTERVAL.toNanos(),
                                 limits.idExpiration().toNanos())) {
             lastIdCheckNanos += sinceCheckNanos;
-            List<Transaction> unused = toForget(transactions);
+            List<Transaction> unused = idsToEvict(transactions);
             for (int from = 0; from < unused.size(); from += MAX_IDS_PER_COMMAND) {
-                List<Transaction> some = unused.subList(from, Math.min(unused.size(), from + MAX_IDS_PER_COMMAND));
+                List<Transaction> chunk = unused.subList(from, Math.min(unused.size(), from + MAX_IDS_PER_COMMAND));
                 commands.add(TransactionChanges.forget(
-                        some.stream().map(Transaction::producerId).toList(),
-                        some.stream().mapToLong(Transaction::changedAtMs).max().orElseThrow()));
+                        chunk.stream().map(Transaction::producerId).toList(),
+                        chunk.stream().mapToLong(Transaction::changedAtMs).max().orElseThrow()));
             }
         }
         return commands;
     }
 
-    /** The time of day tells the age of a transaction only when it is first seen, because that clock may jump. */
+    /** The wall clock may jump, so it gives a transaction's age only when the transaction is first seen. */
     private List<TransactionChange> timedOut(Transactions transactions) {
         List<Transaction> unfinished = transactions.unfinished();
         long nowMs = clock.millis();
         long nowNanos = nanoTime.getAsLong();
         List<TransactionChange> commands = new ArrayList<>();
-        Map<Open, Long> deadlines = new HashMap<>();
+        Map<TransactionKey, Long> deadlines = new HashMap<>();
         for (Transaction transaction : unfinished) {
             if (transaction.phase() == Phase.ONGOING) {
-                var open = new Open(transaction.producerId(), transaction.number());
-                long leftMs = transaction.timeoutMs() - Math.max(0, nowMs - transaction.startedAtMs());
+                var open = new TransactionKey(transaction.producerId(), transaction.number());
+                long remainingMs = transaction.timeoutMs() - Math.max(0, nowMs - transaction.startedAtMs());
                 long deadline = deadlinesNanos.getOrDefault(
-                        open, nowNanos + TimeUnit.MILLISECONDS.toNanos(Math.max(-1, leftMs)));
+                        open, nowNanos + TimeUnit.MILLISECONDS.toNanos(Math.max(-1, remainingMs)));
                 deadlines.put(open, deadline);
                 if (nowNanos - deadline > 0) {
                     commands.add(TransactionChanges.timeOut(transaction.id(), transaction.number(), nowMs));
@@ -113,9 +113,9 @@ public final class TransactionExpiration {
         return commands;
     }
 
-    private List<Transaction> toForget(Transactions transactions) {
+    private List<Transaction> idsToEvict(Transactions transactions) {
         long expiredMs = clock.millis() - limits.idExpiration().toMillis();
-        List<Transaction> forgotten = new ArrayList<>();
+        List<Transaction> evicted = new ArrayList<>();
         List<Transaction> kept = new ArrayList<>();
         long bytes = transactions.bytes();
         for (Transaction transaction : transactions.all()) {
@@ -123,7 +123,7 @@ public final class TransactionExpiration {
                 continue;
             }
             if (transaction.changedAtMs() < expiredMs) {
-                forgotten.add(transaction);
+                evicted.add(transaction);
                 bytes -= Transactions.bytesOf(transaction.id());
             } else {
                 kept.add(transaction);
@@ -135,16 +135,16 @@ public final class TransactionExpiration {
                 if (bytes <= limits.maxIdBytes() / 10 * 9) {
                     break;
                 }
-                forgotten.add(transaction);
+                evicted.add(transaction);
                 bytes -= Transactions.bytesOf(transaction.id());
             }
         }
-        return forgotten.subList(0, Math.min(forgotten.size(), MAX_IDS_PER_CALL));
+        return evicted.subList(0, Math.min(evicted.size(), MAX_IDS_PER_CALL));
     }
 
     /**
-     * Flink takes a new id for each checkpoint, and repeats the last commits when it restores one. So the longest series of
-     * ids loses its oldest, and a job that is stopped keeps its newest, however many ids other jobs use meanwhile.
+     * Flink uses a new id for each checkpoint, and repeats the last commits when it restores one. So the oldest ids of the
+     * longest series are evicted first, and a stopped job keeps its newest ids however many ids other jobs use.
      */
     private static List<Transaction> inOrderOfEviction(List<Transaction> unused) {
         Comparator<Transaction> oldestFirst =
@@ -161,7 +161,7 @@ public final class TransactionExpiration {
 
     /**
      * Ids that differ only in numbers are one series, except that Flink's prefix stays as it is: {@code job-1} and
-     * {@code job-2} are two jobs. Ids with a commit to repeat are apart from the others.
+     * {@code job-2} are two jobs. Ids whose last transaction was committed form a separate series.
      */
     private static String series(Transaction transaction) {
         Matcher flink = SUBTASK_AND_CHECKPOINT.matcher(transaction.id());

@@ -29,29 +29,33 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Lets a producer's batches into a partition only while its transaction is open and includes the partition. A batch that
- * was on its way for long could otherwise begin a transaction that nobody ends.
+ * Admits a producer's batches to a partition only while its transaction is open and includes the partition. A delayed
+ * batch could otherwise begin a transaction that is never ended. Decisions are based on this node's replica of the
+ * transactions, which may lag but is never ahead.
  *
  * <p>Thread-safe.
  */
 public final class TransactionGate implements ProduceHandler.OpenTransactions {
     /**
-     * How long this node's copy of the transactions may be behind. It usually follows within milliseconds. A batch that is
-     * refused after this time was late, or its producer has to abort the transaction.
+     * How long a request waits for the replica to catch up, which usually takes milliseconds. A batch that is refused after
+     * this time was late, or its producer has to abort the transaction.
      */
-    private static final Duration BEHIND = Duration.ofSeconds(5);
+    private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final Duration USUALLY_BEHIND = Duration.ofMillis(100);
+    private static final Duration TYPICAL_LAG = Duration.ofMillis(100);
+
+    private static final TransactionReply UNVERIFIABLE = new TransactionReply.Refused(
+            Refusal.of(ErrorCode.BUSY, "the transaction cannot be verified: the metadata group does not answer"));
 
     /** A producer that writes to a partition. */
-    private record Asked(long producerId, short epoch, PartitionId partition) {}
+    private record Writer(long producerId, short epoch, PartitionId partition) {}
 
-    /** A question to this node's copy, which may not have the answer yet. */
-    private record Waiting<T>(Supplier<Optional<T>> question, CompletableFuture<Optional<T>> answer) {
-        void look() {
-            Optional<T> found = question.get();
+    /** Waits until a query of the replica has a result. */
+    private record Waiter<T>(Supplier<Optional<T>> query, CompletableFuture<Optional<T>> result) {
+        void poll() {
+            Optional<T> found = query.get();
             if (found.isPresent()) {
-                answer.complete(found);
+                result.complete(found);
             }
         }
     }
@@ -61,13 +65,13 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
     private final RequestTimer timer;
     private final Executor executor;
     private final InstantSource clock;
-    private final List<Waiting<?>> waiting = new CopyOnWriteArrayList<>();
-    /** Completes once the latest batch has gone on: those after it must not overtake it. */
-    private final Map<Asked, CompletableFuture<Answer<Long>>> last = new ConcurrentHashMap<>();
+    private final List<Waiter<?>> waiters = new CopyOnWriteArrayList<>();
+    /** Completes once the writer's latest batch has passed the gate. Later batches must not overtake it. */
+    private final Map<Writer, CompletableFuture<Answer<Long>>> lastBatches = new ConcurrentHashMap<>();
     /** Partitions that are being added to transactions, or verified. */
-    private final Map<Asked, CompletableFuture<TransactionReply>> enlisting = new ConcurrentHashMap<>();
+    private final Map<Writer, CompletableFuture<TransactionReply>> enlisting = new ConcurrentHashMap<>();
 
-    /** @param executor continues with what has waited: the thread that changes the copy must not block */
+    /** @param executor resumes waiting requests, because the thread that updates the replica must not block */
     public TransactionGate(
             LatestMetadata images,
             TransactionCommands commands,
@@ -79,53 +83,54 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
         this.timer = timer;
         this.executor = executor;
         this.clock = clock;
-        images.listenToTransactions(this::look);
+        images.listenToTransactions(this::pollWaiters);
     }
 
-    private void look() {
-        waiting.forEach(Waiting::look);
+    private void pollWaiters() {
+        waiters.forEach(Waiter::poll);
     }
 
     @Override
     public CompletableFuture<Answer<Long>> number(long producerId, short epoch, PartitionId partition) {
-        Asked asked = new Asked(producerId, epoch, partition);
-        CompletableFuture<Answer<Long>> before = last.get(asked);
+        Writer writer = new Writer(producerId, epoch, partition);
+        CompletableFuture<Answer<Long>> before = lastBatches.get(writer);
         if (before == null) {
-            Optional<Answer<Long>> known = find(asked);
+            Optional<Answer<Long>> known = find(writer);
             if (known.isPresent()) {
                 return CompletableFuture.completedFuture(known.get());
             }
         }
         CompletableFuture<Answer<Long>> number = new CompletableFuture<>();
-        CompletableFuture<Answer<Long>> goneOn = (before == null
-                        ? waitFor(asked)
-                        : before.thenCompose(answer -> answer instanceof Answer.Refused ? before : waitFor(asked)))
+        CompletableFuture<Answer<Long>> passed = (before == null
+                        ? waitFor(writer)
+                        : before.thenCompose(answer -> answer instanceof Answer.Refused ? before : waitFor(writer)))
                 .thenApply(answer -> {
                     number.complete(answer); // Appends the batch before it returns.
                     return answer;
                 });
-        last.put(asked, goneOn);
-        goneOn.whenComplete((done, failure) -> last.remove(asked, goneOn));
+        lastBatches.put(writer, passed);
+        passed.whenComplete((done, failure) -> lastBatches.remove(writer, passed));
         return number;
     }
 
     /**
-     * Adds partitions to the transaction of a producer that leaves this to their leaders (KIP-890), if batches of it wait
-     * for that.
+     * Adds the partitions for which batches are waiting to the transaction. From version 2 of Kafka's transaction protocol
+     * on, producers leave this to the partition's leader (KIP-890).
      */
     public void enlist(String transactionalId, long producerId, short epoch, Set<PartitionId> partitions) {
-        settle(
+        resolveWaitingBatches(
                 producerId,
                 epoch,
                 partitions,
                 missing -> enlist(
-                        TransactionChanges.enlist(transactionalId, producerId, epoch, missing, false, clock.millis())));
+                        TransactionChanges.enlist(transactionalId, producerId, epoch, missing, false, clock.millis()),
+                        TransactionCommands.ANY_EPOCH));
     }
 
     /**
      * Refuses the waiting batches of a producer that adds partitions itself, unless it has added theirs (KIP-890).
      *
-     * @param catchUp completes when this node's copy has all that was committed before the call
+     * @param catchUp completes when the replica has everything that was committed before the call
      */
     public void verify(
             String transactionalId,
@@ -133,83 +138,66 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
             short epoch,
             Set<PartitionId> partitions,
             Supplier<CompletableFuture<?>> catchUp) {
-        settle(producerId, epoch, partitions, missing -> {
+        resolveWaitingBatches(producerId, epoch, partitions, missing -> {
             Supplier<TransactionReply> verdict = () -> images.transactions()
                     .verify(
                             transactionalId,
                             producerId,
                             epoch,
                             open -> open.partitions().containsAll(missing));
-            // Catching up costs the metadata group an entry, and the copy usually follows by itself.
+            // Catching up costs the metadata group an entry, and the replica usually catches up without one.
             return waitUntil(
                             () -> Optional.of(verdict.get()).filter(TransactionReply.Done.class::isInstance),
-                            USUALLY_BEHIND)
-                    .thenCompose(
-                            verified -> verified.map(CompletableFuture::completedFuture)
-                                    .orElseGet(
-                                            () -> catchUp.get()
-                                                    .handle(
-                                                            (done, failure) -> failure == null
-                                                                    ? verdict.get()
-                                                                    : new TransactionReply.Refused(
-                                                                            Refusal.of(
-                                                                                    ErrorCode.BUSY,
-                                                                                    "the transaction cannot be verified: the metadata group does not answer")))));
+                            TYPICAL_LAG)
+                    .thenCompose(verified -> verified.isPresent()
+                            ? CompletableFuture.completedFuture(verified.get())
+                            : catchUp.get().handle((done, failure) -> failure == null ? verdict.get() : UNVERIFIABLE));
         });
     }
 
-    /** Asks about those partitions for which batches wait. A refusal is the answer to these batches. */
-    private void settle(
+    /** Runs a query for the partitions with waiting batches. If it is refused, so are these batches. */
+    private void resolveWaitingBatches(
             long producerId,
             short epoch,
             Set<PartitionId> partitions,
-            Function<Set<PartitionId>, CompletableFuture<TransactionReply>> question) {
-        Set<Asked> missing = partitions.stream()
-                .map(partition -> new Asked(producerId, epoch, partition))
-                .filter(asked -> last.containsKey(asked) && !enlisting.containsKey(asked))
+            Function<Set<PartitionId>, CompletableFuture<TransactionReply>> query) {
+        Set<Writer> missing = partitions.stream()
+                .map(partition -> new Writer(producerId, epoch, partition))
+                .filter(writer -> lastBatches.containsKey(writer) && !enlisting.containsKey(writer))
                 .collect(Collectors.toSet());
         if (missing.isEmpty()) {
             return;
         }
         CompletableFuture<TransactionReply> enlisted =
-                question.apply(missing.stream().map(Asked::partition).collect(Collectors.toSet()));
-        missing.forEach(asked -> enlisting.put(asked, enlisted));
+                query.apply(missing.stream().map(Writer::partition).collect(Collectors.toSet()));
+        missing.forEach(writer -> enlisting.put(writer, enlisted));
         enlisted.whenComplete((reply, failure) -> {
-            look();
-            missing.forEach(asked -> enlisting.remove(asked, enlisted));
+            pollWaiters();
+            missing.forEach(writer -> enlisting.remove(writer, enlisted));
         });
     }
 
-    /** As {@link #enlist(String, long, short, Set)}, for offsets that the producer is about to commit. */
-    public CompletableFuture<TransactionReply> enlistOffsets(String transactionalId, long producerId, short epoch) {
-        return enlist(TransactionChanges.enlist(transactionalId, producerId, epoch, Set.of(), true, clock.millis()));
-    }
-
-    private CompletableFuture<TransactionReply> enlist(TransactionChange enlist) {
-        return enlist(enlist, TransactionCommands.ANY);
-    }
-
     /**
-     * Adds partitions or offsets to a transaction. Waits while the one before is ending, five seconds at most: its producer would
-     * be told to ask again, and some clients give up then.
+     * Adds partitions or offsets to a transaction. First waits for the previous transaction to end, because some clients
+     * do not retry after CONCURRENT_TRANSACTIONS.
      *
-     * @param coordinator as in {@link TransactionCommands#send(TransactionChange, long)}
+     * @param coordinatorEpoch as in {@link TransactionCommands#send(TransactionChange, long)}
      */
-    public CompletableFuture<TransactionReply> enlist(TransactionChange enlist, long coordinator) {
-        // A copy that lacks the producer's epoch is behind, unless no such epoch was given out.
+    public CompletableFuture<TransactionReply> enlist(TransactionChange enlist, long coordinatorEpoch) {
+        // A replica that lacks the producer's epoch lags, unless that epoch was never assigned.
         return waitWhile(
                         enlist.getId(),
                         before -> before.producerId() == enlist.getEnlist().getProducerId()
                                 && before.epoch() < enlist.getEnlist().getEpoch(),
-                        USUALLY_BEHIND)
+                        TYPICAL_LAG)
                 .thenCompose(current ->
-                        waitWhile(enlist.getId(), before -> before.phase().ending(), BEHIND))
-                .thenCompose(ended -> commands.send(enlist, coordinator));
+                        waitWhile(enlist.getId(), before -> before.phase().ending(), CATCH_UP_TIMEOUT))
+                .thenCompose(ended -> commands.send(enlist, coordinatorEpoch));
     }
 
     /**
-     * Completes with true once all these transactions have ended in all their partitions, by this node's copy; with false if that
-     * takes more than five seconds.
+     * Completes with true once these transactions have ended in all their partitions, or with false after {@link
+     * #CATCH_UP_TIMEOUT}.
      */
     public CompletableFuture<Boolean> ended(List<Transaction> unfinished) {
         return waitUntil(() -> unfinished.stream().anyMatch(this::isUnfinished) ? Optional.empty() : Optional.of(true))
@@ -217,10 +205,10 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
     }
 
     /**
-     * Aborts an open transaction in place of its producer, which may commit it at the same moment. The reply to a command
-     * does not tell which came first, so the decision is read from this node's copy.
+     * Aborts an open transaction on behalf of its producer, which may commit it concurrently. The reply to a command
+     * does not say which came first, so the outcome is read from the replica.
      *
-     * @param command sends what aborts the transaction, unless it is decided
+     * @param command sends the command that aborts the transaction; not called if it is decided already
      * @return empty only if the transaction is aborted
      */
     public CompletableFuture<Optional<Refusal>> abort(Transaction open, Runnable command) {
@@ -263,7 +251,7 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
                 .isPresent();
     }
 
-    /** In the answer to a batch, an unknown producer would be one that the partition has forgotten. */
+    /** In a produce response, UNKNOWN_PRODUCER would mean that the partition has lost the producer's state. */
     private static Answer<Long> refused(TransactionReply.Refused refused) {
         Refusal refusal = refused.refusal();
         return Answer.refused(
@@ -272,14 +260,15 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
                         : refusal);
     }
 
-    private CompletableFuture<Answer<Long>> waitFor(Asked asked) {
-        return waitUntil(() -> find(asked)).thenApply(number -> number.orElseGet(() -> Answer.refused(notOpen(asked))));
+    private CompletableFuture<Answer<Long>> waitFor(Writer writer) {
+        return waitUntil(() -> find(writer))
+                .thenApply(number -> number.orElseGet(() -> Answer.refused(notOpen(writer))));
     }
 
-    private Refusal notOpen(Asked asked) {
-        String producer = "producer " + asked.producerId() + " with epoch " + asked.epoch();
-        return enlisting.containsKey(asked)
-                // Its client tries again for as long as it is told to, and need not abort the transaction.
+    private Refusal notOpen(Writer writer) {
+        String producer = "producer " + writer.producerId() + " with epoch " + writer.epoch();
+        return enlisting.containsKey(writer)
+                // The error is retriable, so the client need not abort the transaction.
                 ? Refusal.of(
                         ErrorCode.TRANSACTION_ENDING,
                         producer + " waits for the markers of its last transaction, or for the metadata group")
@@ -287,50 +276,50 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
                         ErrorCode.INVALID_TRANSACTION_STATE, producer + " has no open transaction with this partition");
     }
 
-    /** @return the answer as soon as this node's copy has it; empty if it does not come */
-    private <T> CompletableFuture<Optional<T>> waitUntil(Supplier<Optional<T>> question) {
-        return waitUntil(question, BEHIND);
+    /** Completes with the query's result as soon as it has one, or empty after the timeout. */
+    private <T> CompletableFuture<Optional<T>> waitUntil(Supplier<Optional<T>> query) {
+        return waitUntil(query, CATCH_UP_TIMEOUT);
     }
 
-    private <T> CompletableFuture<Optional<T>> waitUntil(Supplier<Optional<T>> question, Duration timeout) {
-        Waiting<T> one = new Waiting<>(question, new CompletableFuture<>());
-        waiting.add(one);
-        one.look();
-        if (one.answer().isDone()) {
-            waiting.remove(one);
-            return one.answer();
+    private <T> CompletableFuture<Optional<T>> waitUntil(Supplier<Optional<T>> query, Duration timeout) {
+        Waiter<T> one = new Waiter<>(query, new CompletableFuture<>());
+        waiters.add(one);
+        one.poll();
+        if (one.result().isDone()) {
+            waiters.remove(one);
+            return one.result();
         }
-        RequestTimer.Alarm alarm = timer.after(timeout, () -> one.answer().complete(Optional.empty()));
-        return one.answer()
+        RequestTimer.Alarm alarm = timer.after(timeout, () -> one.result().complete(Optional.empty()));
+        return one.result()
                 .whenCompleteAsync(
                         (done, failure) -> {
                             alarm.cancel();
-                            waiting.remove(one);
+                            waiters.remove(one);
                         },
                         executor);
     }
 
-    /** Empty if this node's copy does not tell, because it may be behind. It is never ahead. */
-    private Optional<Answer<Long>> find(Asked asked) {
-        CompletableFuture<TransactionReply> enlisted = enlisting.get(asked);
+    /** The number of the writer's transaction, or a refusal; empty if the replica may be lagging. */
+    private Optional<Answer<Long>> find(Writer writer) {
+        CompletableFuture<TransactionReply> enlisted = enlisting.get(writer);
         return images.transactions()
-                .ofProducer(asked.producerId())
-                .<Answer<Long>>flatMap(transaction -> transaction.epoch() > asked.epoch()
-                        ? Optional.of(Answer.refused(stale(asked, transaction)))
+                .ofProducer(writer.producerId())
+                .<Answer<Long>>flatMap(transaction -> transaction.epoch() > writer.epoch()
+                        ? Optional.of(Answer.refused(stale(writer, transaction)))
                         : Optional.of(transaction)
                                 .filter(one -> one.phase() == Phase.ONGOING
-                                        && one.epoch() == asked.epoch()
-                                        && one.partitions().contains(asked.partition()))
+                                        && one.epoch() == writer.epoch()
+                                        && one.partitions().contains(writer.partition()))
                                 .map(one -> Answer.of(one.number())))
                 .or(() -> enlisted != null && enlisted.getNow(null) instanceof TransactionReply.Refused refused
                         ? Optional.of(refused(refused))
                         : Optional.empty());
     }
 
-    private static Refusal stale(Asked asked, Transaction transaction) {
+    private static Refusal stale(Writer writer, Transaction transaction) {
         return Refusal.of(
                 ErrorCode.STALE_PRODUCER_EPOCH,
                 "producer %d writes with epoch %d, transactional id %s is at epoch %d"
-                        .formatted(asked.producerId(), asked.epoch(), transaction.id(), transaction.epoch()));
+                        .formatted(writer.producerId(), writer.epoch(), transaction.id(), transaction.epoch()));
     }
 }

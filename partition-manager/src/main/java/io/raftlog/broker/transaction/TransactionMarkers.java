@@ -18,22 +18,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * Writes the markers of decided transactions to the partitions that this node leads, and reports them. It goes by this
- * node's copy of the transactions, so nothing has to be sent to it: whatever a leader before it left undone is still
- * there.
+ * Writes the markers of decided transactions to the partitions that this node leads, and reports them. It works from this
+ * node's replica of the transactions, so no request is needed, and a new leader finds what its predecessor left undone.
  *
  * <p>Thread-safe.
  */
 public final class TransactionMarkers {
-    /** How soon it looks again at transactions with markers that it cannot write at the moment. */
-    private static final Duration WHILE_ENDING = Duration.ofMillis(200);
+    /** The delay between passes while a transaction lacks markers. */
+    private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
 
-    private static final Duration IDLE = Duration.ofSeconds(1);
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(1);
 
-    /** The coordinator of consumer groups, as far as transactions are concerned. */
+    /** The group coordinator's part in a transaction. */
     @FunctionalInterface
-    public interface OffsetsInTransactions {
-        /** Settles the offsets that a producer committed in a transaction. Fails where the coordinator is not. */
+    public interface TransactionalOffsets {
+        /** Commits or aborts the offsets of a producer's transaction. Fails unless this node is the coordinator. */
         CompletableFuture<Void> end(long producerId, short producerEpoch, boolean committed);
     }
 
@@ -42,16 +41,16 @@ public final class TransactionMarkers {
 
     private final LatestMetadata images;
     private final LocalPartitions partitions;
-    private final OffsetsInTransactions offsets;
+    private final TransactionalOffsets offsets;
     private final TransactionCommands commands;
     private final InstantSource clock;
-    /** Being written or reported. */
+    /** The markers that are being written or reported. */
     private final Set<Marker> inFlight = ConcurrentHashMap.newKeySet();
 
     public TransactionMarkers(
             LatestMetadata images,
             LocalPartitions partitions,
-            OffsetsInTransactions offsets,
+            TransactionalOffsets offsets,
             TransactionCommands commands,
             InstantSource clock) {
         this.offsets = offsets;
@@ -61,23 +60,23 @@ public final class TransactionMarkers {
         this.clock = clock;
     }
 
-    /** @return the delay until the next look, unless a transaction changes earlier */
+    /** Writes the missing markers, and returns the delay until the next pass. */
     public Duration pass() {
-        boolean left = false;
+        boolean pending = false;
         for (Transaction transaction : images.transactions().ending()) {
             for (PartitionId id : transaction.partitions()) {
-                left = true;
+                pending = true;
                 partitions
                         .find(id)
                         .filter(partition -> partition.leadingEpoch() != 0)
                         .ifPresent(partition -> end(partition, transaction));
             }
             if (transaction.offsets()) {
-                left = true;
+                pending = true;
                 endOffsets(transaction);
             }
         }
-        return left ? WHILE_ENDING : IDLE;
+        return pending ? RETRY_INTERVAL : IDLE_INTERVAL;
     }
 
     private void end(LocalPartition partition, Transaction transaction) {
@@ -110,7 +109,7 @@ public final class TransactionMarkers {
                 .find(transaction.id())
                 .filter(transaction::equals)
                 .isPresent()) {
-            // It was settled since this pass began, and the producer may have begun the next one.
+            // The transaction has ended since this pass began, and the producer may have begun the next one.
             inFlight.remove(marker);
             return;
         }
@@ -124,7 +123,7 @@ public final class TransactionMarkers {
                 });
     }
 
-    /** If the report is lost, the next pass finds the transaction as it was, ends nothing, and reports again. */
+    /** If the report is lost, the next pass finds the transaction unchanged, writes no second marker, and reports again. */
     private void report(Marker marker) {
         commands.send(TransactionChanges.finished(
                         marker.id(),

@@ -1,4 +1,8 @@
-/** Transactions on a node: commands to their coordinator, and the markers that this node's partitions need. */
+/**
+ * Transactions on a node. {@link io.raftlog.broker.transaction.TransactionCoordinator} turns the requests of both
+ * protocols into commands, which the metadata group decides. The other classes admit transactional batches, write markers,
+ * and expire transactions.
+ */
 @NullMarked
 package io.raftlog.broker.transaction;
 

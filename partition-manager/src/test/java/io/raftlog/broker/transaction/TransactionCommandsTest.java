@@ -19,10 +19,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class TransactionCommandsTest {
-    private static final int MOST_WAITING = 10_000;
-    private static final int MOST_IN_ONE = 1_000;
+    private static final int MAX_QUEUED = 10_000;
+    private static final int MAX_COMMANDS_PER_ENTRY = 1_000;
 
-    /** Answers when it is told to. */
+    /** Completes proposals only explicitly. */
     private static final class SlowGroup implements MetadataGroup {
         private record Proposal(List<TransactionChange> changes, CompletableFuture<MetadataReply> reply) {}
 
@@ -64,7 +64,7 @@ class TransactionCommandsTest {
     @Test
     void commandsWaitForTheEntryBeforeThemUntilThereAreTooMany() {
         List<CompletableFuture<TransactionReply>> sent =
-                IntStream.rangeClosed(0, MOST_WAITING).mapToObj(this::begin).toList();
+                IntStream.rangeClosed(0, MAX_QUEUED).mapToObj(this::begin).toList();
 
         assertThat(begin(-1)).isCompletedWithValueMatching(TransactionCommandsTest::isUnavailable);
 
@@ -72,7 +72,7 @@ class TransactionCommandsTest {
         while (!group.proposals.isEmpty()) {
             entries.add(group.answer());
         }
-        assertThat(entries).hasSize(1 + MOST_WAITING / MOST_IN_ONE).startsWith(1, MOST_IN_ONE);
+        assertThat(entries).hasSize(1 + MAX_QUEUED / MAX_COMMANDS_PER_ENTRY).startsWith(1, MAX_COMMANDS_PER_ENTRY);
         for (int i = 0; i < sent.size(); i++) {
             assertThat(sent.get(i)).isCompletedWithValue(new Begun(i, (short) 0));
         }
@@ -80,7 +80,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void anEntryWithoutAnswerIsRefusedAndTheNextOneSent() {
+    void aFailedEntryIsRefusedAndTheNextOneIsSent() {
         CompletableFuture<TransactionReply> first = begin(1);
         CompletableFuture<TransactionReply> second = begin(2);
 

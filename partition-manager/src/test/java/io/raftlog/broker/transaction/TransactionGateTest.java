@@ -13,7 +13,7 @@ import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
-import java.time.InstantSource;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -24,18 +24,18 @@ import org.junit.jupiter.api.Test;
 class TransactionGateTest {
     private final MemoryGroupLog log = new MemoryGroupLog();
     private final PartitionId partition = log.createTopic("payments", 2);
-    /** What happens when a wait has been too long, in the order in which the waits began. */
-    private final List<Runnable> alarms = new ArrayList<>();
+    /** The timeout actions, in the order in which they were scheduled. */
+    private final List<Runnable> timeouts = new ArrayList<>();
 
     private final TransactionGate gate = new TransactionGate(
             log.images,
             new TransactionCommands(new Group()),
             (delay, action) -> {
-                alarms.add(action);
+                timeouts.add(action);
                 return () -> {};
             },
             Runnable::run,
-            InstantSource.system());
+            () -> Instant.EPOCH);
     private final Begun producer = begin();
 
     private final class Group implements MetadataGroup {
@@ -56,17 +56,17 @@ class TransactionGateTest {
     }
 
     @Test
-    void batchesThatWaitForTheCopyOfTheTransactionsKeepTheirOrder() {
-        List<Integer> letIn = write(producer.epoch(), 4);
-        assertThat(letIn).isEmpty();
+    void batchesThatWaitForTheReplicaKeepTheirOrder() {
+        List<Integer> admitted = write(producer.epoch(), 4);
+        assertThat(admitted).isEmpty();
 
         enlist(partition);
 
-        assertThat(letIn).containsExactly(0, 1, 2, 3);
+        assertThat(admitted).containsExactly(0, 1, 2, 3);
     }
 
     @Test
-    void aBatchThatComesTooLateKeepsNoneOfItsProducerWaiting() {
+    void aLateBatchDoesNotBlockOtherBatchesOfItsProducer() {
         write(producer.epoch(), 1);
         PartitionId other = new PartitionId(partition.topicId(), 1);
         enlist(other);
@@ -85,16 +85,16 @@ class TransactionGateTest {
     void theNextTransactionBeginsWhenTheOneBeforeHasEnded() {
         enlist(partition);
         Begun next = next();
-        List<Integer> letIn = write(next.epoch(), 3);
+        List<Integer> admitted = write(next.epoch(), 3);
 
         gate.enlist("tx", next.producerId(), next.epoch(), Set.of(partition));
-        assertThat(letIn).isEmpty();
+        assertThat(admitted).isEmpty();
 
         log.apply(TransactionChanges.finished("tx", 1, Set.of(partition), false));
-        assertThat(letIn).containsExactly(0, 1, 2);
+        assertThat(admitted).containsExactly(0, 1, 2);
     }
 
-    /** So does a producer of the first version of the protocol, whose epoch stays the same. Some of these give up if refused. */
+    /** So does a producer of the first version of the protocol, whose epoch stays the same. Some of these do not retry. */
     @Test
     void partitionsAreAddedWhenTheTransactionBeforeHasEnded() {
         enlist(partition);
@@ -109,15 +109,15 @@ class TransactionGateTest {
         assertThat(added).isCompletedWithValue(new TransactionReply.Done());
     }
 
-    /** A partition without a leader gets no marker. Its producer need not give up, as others need not. */
+    /** A partition without a leader gets no marker. That must not be fatal for its producer. */
     @Test
-    void aBatchThatWaitsForLongForTheTransactionBeforeMayBeSentAgain() {
+    void aBatchThatTimesOutBehindThePreviousTransactionIsRetriable() {
         enlist(partition);
         Begun next = next();
         var number = gate.number(next.producerId(), next.epoch(), partition);
         gate.enlist("tx", next.producerId(), next.epoch(), Set.of(partition));
 
-        alarms.get(0).run();
+        timeouts.get(0).run();
 
         assertThat(number)
                 .isCompletedWithValueMatching(answer -> answer instanceof Answer.Refused<Long> refused
@@ -125,13 +125,13 @@ class TransactionGateTest {
     }
 
     @Test
-    void aBatchIsRefusedOnlyByACopyThatHasCaughtUp() {
+    void aBatchIsRefusedOnlyByAReplicaThatHasCaughtUp() {
         PartitionId added = new PartitionId(partition.topicId(), 1);
         var caughtUp = new CompletableFuture<Void>();
         var late = gate.number(producer.producerId(), producer.epoch(), partition);
         var valid = gate.number(producer.producerId(), producer.epoch(), added);
         gate.verify("tx", producer.producerId(), producer.epoch(), Set.of(partition, added), () -> caughtUp);
-        alarms.get(alarms.size() - 1).run();
+        timeouts.get(timeouts.size() - 1).run();
         assertThat(late).isNotDone();
 
         enlist(added);
@@ -144,7 +144,7 @@ class TransactionGateTest {
     }
 
     @Test
-    void allBatchesHearWhyTheirPartitionCannotBeAdded() {
+    void allWaitingBatchesFailIfTheirPartitionCannotBeAdded() {
         PartitionId missing = new PartitionId(partition.topicId(), 7);
         var first = gate.number(producer.producerId(), producer.epoch(), missing);
         var second = gate.number(producer.producerId(), producer.epoch(), missing);
@@ -176,7 +176,7 @@ class TransactionGateTest {
     @Test
     void anAbortFromOutsideThatIsNotAppliedHasAnUnknownOutcome() {
         var refusal = abort(() -> {});
-        alarms.get(0).run();
+        timeouts.get(0).run();
 
         assertThat(refusal).isCompletedWithValue(Optional.of(ErrorCode.TIMED_OUT));
     }
@@ -192,12 +192,12 @@ class TransactionGateTest {
     }
 
     private List<Integer> write(short epoch, int batches) {
-        List<Integer> letIn = new ArrayList<>();
+        List<Integer> admitted = new ArrayList<>();
         for (int i = 0; i < batches; i++) {
             int batch = i;
-            gate.number(producer.producerId(), epoch, partition).thenAccept(number -> letIn.add(batch));
+            gate.number(producer.producerId(), epoch, partition).thenAccept(number -> admitted.add(batch));
         }
-        return letIn;
+        return admitted;
     }
 
     private Begun begin() {

@@ -3,37 +3,30 @@ package io.raftlog.broker.group.hosted;
 import io.raftlog.broker.group.GroupOffsets.Commit;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
+import io.raftlog.metadata.MetadataImage;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.apache.kafka.coordinator.common.runtime.CoordinatorMetadataImage;
 
 /**
- * Which offsets may be committed. Kafka's library accepts any offset of any partition.
+ * Decides which offsets the SDK's clients may commit. Kafka's library accepts any offset of any partition.
  *
  * <p>Confined to the coordinator's thread.
  */
-final class CommitRules {
-    private final GroupIndex index;
-    private final Supplier<CoordinatorMetadataImage> image;
+record CommitRules(GroupIndex index, Supplier<MetadataImage> image) {
 
-    CommitRules(GroupIndex index, Supplier<CoordinatorMetadataImage> image) {
-        this.index = index;
-        this.image = image;
-    }
-
-    /** @param before the group's present offset of this partition; empty if there is none, or it may go back */
+    /** @param before the committed offset of this partition; empty if there is none, or if the commit may rewind */
     Optional<Refusal> refusal(Commit commit, Offset offset, Optional<Offset> before) {
         return deleted(offset)
                 .or(() -> notOwned(commit, offset))
-                .or(() -> before.flatMap(present -> goesBack(commit, offset, present)));
+                .or(() -> before.flatMap(committed -> rewinds(commit, offset, committed)));
     }
 
     /** Offsets of a deleted topic would never be deleted from the group log. */
     Optional<Refusal> deleted(Offset offset) {
-        return TopicsImage.deleted(image.get()).contains(offset.partition().topicId())
+        return image.get().deletedTopics().contains(offset.partition().topicId())
                 ? Optional.of(new Refusal(
                         ErrorCode.UNKNOWN_TOPIC,
                         "topic \"" + offset.topic() + "\" was deleted",
@@ -47,11 +40,11 @@ final class CommitRules {
         }
         String memberId = commit.member().get().memberId().toString();
         if (!index.members(commit.groupId()).containsKey(memberId)
-                || index.held(new MemberKey(commit.groupId(), memberId)).contains(offset.partition())) {
+                || index.owned(new MemberKey(commit.groupId(), memberId)).contains(offset.partition())) {
             return Optional.empty(); // The library refuses callers that are not members.
         }
         String owner = index.members(commit.groupId()).entrySet().stream()
-                .filter(other -> index.held(new MemberKey(commit.groupId(), other.getKey()))
+                .filter(other -> index.owned(new MemberKey(commit.groupId(), other.getKey()))
                         .contains(offset.partition()))
                 .map(other -> "member " + other.getKey() + " (client \""
                         + other.getValue().clientId() + "\") has it")
@@ -65,15 +58,15 @@ final class CommitRules {
                         + Names.shellWord(commit.groupId())));
     }
 
-    private static Optional<Refusal> goesBack(Commit commit, Offset offset, Offset before) {
+    private static Optional<Refusal> rewinds(Commit commit, Offset offset, Offset before) {
         return offset.offset() >= before.offset()
                 ? Optional.empty()
                 : Optional.of(new Refusal(
                         ErrorCode.OFFSET_WOULD_GO_BACK,
                         "group \"" + commit.groupId() + "\" has committed offset " + before.offset() + " of "
                                 + offset.topic() + "/" + offset.partition().partition() + ", " + offset.offset()
-                                + " lies before it",
-                        "to go back intentionally, commit with rewind or use raftlog group reset-offsets "
+                                + " is lower",
+                        "to move back intentionally, commit with rewind or use raftlog group reset-offsets "
                                 + Names.shellWord(commit.groupId())));
     }
 }

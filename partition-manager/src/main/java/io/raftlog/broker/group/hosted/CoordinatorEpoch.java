@@ -1,6 +1,7 @@
 package io.raftlog.broker.group.hosted;
 
 import com.yammer.metrics.core.MetricsRegistry;
+import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.metadata.GroupLog;
 import io.raftlog.metadata.GroupLogImage;
@@ -36,11 +37,11 @@ final class CoordinatorEpoch implements AutoCloseable {
     private static final TopicPartition SHARD = new TopicPartition("consumer-groups", 0);
 
     private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(5);
-    private static final int KEPT_BUFFER_BYTES = 1 << 20;
+    private static final int MAX_CACHED_BUFFER_BYTES = 1 << 20;
 
     private final GroupLog log;
     private final long number;
-    private final CoordinatorThreads environment;
+    private final CoordinatorThreads threads;
     private final CoordinatorRuntime<GroupShard, CoordinatorRecord> runtime;
     private final Metrics metrics = new Metrics();
     private final MetricsRegistry registry = new MetricsRegistry();
@@ -53,7 +54,7 @@ final class CoordinatorEpoch implements AutoCloseable {
      * Starts loading the group log. Until that is done every operation fails.
      *
      * @param image the group log at the start of the epoch
-     * @param broken called when the epoch is over
+     * @param onFailure called when an append fails, which ends the epoch
      */
     CoordinatorEpoch(
             GroupLog log,
@@ -61,34 +62,34 @@ final class CoordinatorEpoch implements AutoCloseable {
             MetadataImage metadata,
             GroupSettings settings,
             GroupLogPartition.OffsetTransactions transactions,
-            CoordinatorThreads environment,
-            Consumer<Throwable> broken) {
+            CoordinatorThreads threads,
+            Consumer<Throwable> onFailure) {
         this.log = log;
         this.number = image.epoch();
-        this.environment = environment;
+        this.threads = threads;
         this.topics = new TopicsImage(metadata);
-        var partition = new GroupLogPartition(log, image, transactions, environment.background(), broken);
-        var config = new GroupCoordinatorConfig(settings.library());
+        var partition = new GroupLogPartition(log, image, transactions, threads.background(), onFailure);
+        var config = new GroupCoordinatorConfig(settings.coordinatorConfig());
         overrides = new GroupOverrides(settings);
         overrides.update(metadata.groupConfigs());
-        var liveness = new MemberLiveness(environment.time());
+
         runtime = new CoordinatorRuntime.Builder<GroupShard, CoordinatorRecord>()
                 .withLogPrefix("consumer groups")
                 .withLogContext(new LogContext("consumer groups: "))
-                .withTime(environment.time())
-                .withTimer(environment.timer())
-                .withEventProcessor(environment.processor())
+                .withTime(threads.time())
+                .withTimer(threads.timer())
+                .withEventProcessor(threads.processor())
                 .withPartitionWriter(partition)
                 .withLoader(partition)
                 .withCoordinatorShardBuilderSupplier(() -> new GroupShard.Builder(
-                        shard(config, overrides.library()), liveness, waiters, settings, overrides))
+                        shard(config, overrides.library()), metadata, waiters, settings, overrides))
                 .withWriteTimeout(WRITE_TIMEOUT)
                 .withCoordinatorRuntimeMetrics(new NoRuntimeMetrics())
                 .withCoordinatorMetrics(groupMetrics)
-                .withSerializer(new RecordBytes())
+                .withSerializer(new GroupRecordSerde())
                 .withAppendLingerMs(OptionalInt.empty())
-                .withExecutorService(environment.background())
-                .withCachedBufferMaxBytesSupplier(() -> KEPT_BUFFER_BYTES)
+                .withExecutorService(threads.background())
+                .withCachedBufferMaxBytesSupplier(() -> MAX_CACHED_BUFFER_BYTES)
                 .build();
         runtime.onMetadataUpdate(topics.emptyDelta(), topics);
         runtime.scheduleLoadOperation(SHARD, 1);
@@ -106,7 +107,7 @@ final class CoordinatorEpoch implements AutoCloseable {
         return runtime.scheduleWriteOperation(name, SHARD, shard -> shard.write(operation));
     }
 
-    /** As {@link #write}, in a producer's transaction: nothing of it counts until {@link #end}. */
+    /** As {@link #write}, in a producer's transaction: it takes effect only with {@link #endTransaction}. */
     <T> CompletableFuture<T> write(
             String name,
             TransactionalProducer producer,
@@ -121,10 +122,10 @@ final class CoordinatorEpoch implements AutoCloseable {
                 ApiKeys.TXN_OFFSET_COMMIT.latestVersion());
     }
 
-    /** Ends a producer's transaction, as it was decided. Refused if it has ended, which is known once it was reported. */
-    CompletableFuture<Void> end(long producerId, short producerEpoch, boolean committed) {
+    /** Ends a producer's transaction, as it was decided. Fails if its end has been reported already. */
+    CompletableFuture<Void> endTransaction(long producerId, short producerEpoch, boolean committed) {
         return runtime.scheduleTransactionCompletion(
-                "end-transaction",
+                "endTransaction-transaction",
                 SHARD,
                 producerId,
                 producerEpoch,
@@ -139,12 +140,12 @@ final class CoordinatorEpoch implements AutoCloseable {
                 name, SHARD, (shard, committed) -> operation.apply(shard.operations(), committed));
     }
 
-    /** Completes once this node has confirmed with a majority that it still leads. */
-    CompletableFuture<Void> confirmed() {
+    /** Completes once this node has confirmLeadership with a majority that it still leads. */
+    CompletableFuture<Void> confirmLeadership() {
         return log.confirmLeadership();
     }
 
-    /** Higher than those of all coordinators before. */
+    /** The epoch number, which is higher than that of every earlier coordinator. */
     long number() {
         return number;
     }
@@ -167,9 +168,9 @@ final class CoordinatorEpoch implements AutoCloseable {
             waiters.close();
             groupMetrics.close();
         } catch (Exception e) {
-            throw new IllegalStateException("the coordinator of consumer groups did not close", e);
+            throw new IllegalStateException("cannot close the group coordinator", e);
         } finally {
-            environment.background().shutdownNow();
+            threads.background().shutdownNow();
             metrics.close();
             registry.shutdown();
         }

@@ -1,5 +1,6 @@
 package io.raftlog.broker.group.hosted;
 
+import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.metadata.GroupLog;
@@ -18,50 +19,50 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the coordinator of consumer groups when this node begins to lead the metadata group, with a new {@link
+ * Opens the group coordinator when this node becomes the leader of the metadata group, with a new {@link
  * CoordinatorEpoch} for each term as leader, and closes it afterwards.
  *
  * <p>Thread-safe.
  */
 final class CoordinatorLifecycle implements MetadataLeadership {
     private static final Logger LOG = LoggerFactory.getLogger(CoordinatorLifecycle.class);
-    private static final Duration BEFORE_OPENING_AGAIN = Duration.ofMillis(100);
-    private static final Duration AFTER_FAILURE = Duration.ofSeconds(5);
+    private static final Duration OPEN_RETRY_BACKOFF = Duration.ofMillis(100);
+    private static final Duration START_RETRY_BACKOFF = Duration.ofSeconds(5);
     private static final long NOT_LEADING = 0;
     private static final long NOT_OPEN = 0;
 
     private final GroupSettings settings;
     private final LatestMetadata images;
-    private final Supplier<CoordinatorThreads> environments;
+    private final Supplier<CoordinatorThreads> threads;
     private final Executor lifecycle;
     private final RequestTimer timer;
     private final AtomicLong leaderships = new AtomicLong();
 
-    /** Counts this node's periods as leader; results of an earlier one are dropped. */
+    /** Identifies this node's current period as leader. Results of an earlier period are dropped. */
     private volatile long leading = NOT_LEADING;
 
     private volatile @Nullable CoordinatorEpoch epoch;
     /** Why the coordinator did not start the last time; null if it did. */
-    private volatile @Nullable Throwable failed;
+    private volatile @Nullable Throwable startFailure;
     /** The epoch of the open coordinator. Used only by the lifecycle thread. */
     private long openEpoch = NOT_OPEN;
 
-    /** @param lifecycle runs one task after the other */
+    /** @param lifecycle a serial executor */
     CoordinatorLifecycle(
             GroupSettings settings,
             LatestMetadata images,
-            Supplier<CoordinatorThreads> environments,
+            Supplier<CoordinatorThreads> threads,
             Executor lifecycle,
             RequestTimer timer) {
         this.settings = settings;
         this.images = images;
-        this.environments = environments;
+        this.threads = threads;
         this.lifecycle = lifecycle;
         this.timer = timer;
         images.listen(image -> lifecycle.execute(() -> {
-            CoordinatorEpoch now = epoch;
-            if (now != null) {
-                now.update(images.latest());
+            CoordinatorEpoch current = epoch;
+            if (current != null) {
+                current.update(images.latest());
             }
         }));
     }
@@ -103,7 +104,7 @@ final class CoordinatorLifecycle implements MetadataLeadership {
         }
         if (image == null) {
             LOG.info("cannot open the log of consumer groups yet: {}", String.valueOf(failure));
-            timer.after(BEFORE_OPENING_AGAIN, () -> lifecycle.execute(() -> open(id, log)));
+            timer.after(OPEN_RETRY_BACKOFF, () -> lifecycle.execute(() -> open(id, log)));
             return;
         }
         LOG.info(
@@ -118,19 +119,19 @@ final class CoordinatorLifecycle implements MetadataLeadership {
                     images.latest(),
                     settings,
                     this::hasOffsets,
-                    environments.get(),
-                    broken -> lifecycle.execute(() -> broken(id, log, image.epoch(), broken)));
-            failed = null;
+                    threads.get(),
+                    cause -> lifecycle.execute(() -> restart(id, log, image.epoch(), cause)));
+            startFailure = null;
         } catch (RuntimeException | LinkageError e) {
-            failed = e;
-            LOG.error("the coordinator of consumer groups does not start; it is tried again in {}", AFTER_FAILURE, e);
-            timer.after(AFTER_FAILURE, () -> lifecycle.execute(() -> open(id, log)));
+            startFailure = e;
+            LOG.error("cannot start the group coordinator; retrying in {}", START_RETRY_BACKOFF, e);
+            timer.after(START_RETRY_BACKOFF, () -> lifecycle.execute(() -> open(id, log)));
         }
     }
 
-    /** What an operator should know about the coordinator. */
+    /** Reports a coordinator that cannot start. */
     List<StatusNotice> notices() {
-        Throwable reason = failed;
+        Throwable reason = startFailure;
         return reason == null || leading == NOT_LEADING
                 ? List.of()
                 : List.of(new StatusNotice(
@@ -140,7 +141,7 @@ final class CoordinatorLifecycle implements MetadataLeadership {
                         false));
     }
 
-    /** By this node's copy, which has each command that was answered: it leads the metadata group. */
+    /** This node leads the metadata group, so its replica has every acknowledged command. */
     private boolean hasOffsets(long producerId, short producerEpoch, Transaction.Phase phase) {
         return images.transactions()
                 .ofProducer(producerId)
@@ -149,9 +150,9 @@ final class CoordinatorLifecycle implements MetadataLeadership {
                 .isPresent();
     }
 
-    private void broken(long id, GroupLog log, long epoch, Throwable failure) {
+    private void restart(long id, GroupLog log, long epoch, Throwable failure) {
         if (leading == id && epoch == openEpoch) {
-            LOG.warn("the coordinator of consumer groups restarts: {}", failure.toString());
+            LOG.warn("restarting the group coordinator: {}", failure.toString());
             // All pending appends of the epoch fail one after the other, but it is replaced only once.
             openEpoch = NOT_OPEN;
             open(id, log);
@@ -159,10 +160,10 @@ final class CoordinatorLifecycle implements MetadataLeadership {
     }
 
     private void closeEpoch() {
-        CoordinatorEpoch over = epoch;
+        CoordinatorEpoch closing = epoch;
         epoch = null;
-        if (over != null) {
-            over.close();
+        if (closing != null) {
+            closing.close();
         }
     }
 }

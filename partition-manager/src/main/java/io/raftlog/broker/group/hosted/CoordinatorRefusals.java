@@ -1,15 +1,17 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.common.Futures;
+import io.raftlog.broker.config.GroupLimits;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import org.apache.kafka.common.errors.CoordinatorLoadInProgressException;
+import org.apache.kafka.common.errors.CoordinatorNotAvailableException;
 import org.apache.kafka.common.errors.FencedInstanceIdException;
 import org.apache.kafka.common.errors.FencedMemberEpochException;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
+import org.apache.kafka.common.errors.GroupMaxSizeReachedException;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.IllegalGenerationException;
 import org.apache.kafka.common.errors.InvalidRegularExpression;
@@ -23,25 +25,25 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.apache.kafka.common.errors.UnreleasedInstanceIdException;
 
-/** Converts the library's exceptions to refusals. */
+/** The coordinator's refusals, and those for the exceptions of the library. */
 final class CoordinatorRefusals {
     private CoordinatorRefusals() {}
 
     /**
-     * Empty for unexpected exceptions.
+     * Translates an exception of the library; empty if it is unexpected.
      *
-     * @param begun whether the operation was applied in memory: then it may still be committed
+     * @param applied whether the operation was applied in memory, so that it may still be committed
      */
-    static Optional<Refusal> of(String groupId, Throwable failure, boolean begun) {
-        Throwable cause = Futures.cause(failure);
-        if (begun && (cause instanceof NotCoordinatorException || cause instanceof RejectedExecutionException)) {
-            return refusal(
-                    ErrorCode.LEADERSHIP_LOST,
-                    "the coordinator of group \"" + groupId + "\" moved to another node before the change was answered",
-                    "ask again; the new coordinator knows the outcome");
-        }
+    static Optional<Refusal> of(Throwable cause, String groupId, boolean applied, GroupLimits limits) {
+        String group = "group \"" + groupId + "\"";
+        String reason = String.valueOf(cause.getMessage());
         if (cause instanceof NotCoordinatorException || cause instanceof RejectedExecutionException) {
-            return refusal(ErrorCode.NOT_COORDINATOR, "this node does not coordinate consumer groups any more", "");
+            return applied
+                    ? refusal(
+                            ErrorCode.LEADERSHIP_LOST,
+                            "the coordinator of " + group + " moved to another node before the change was acknowledged",
+                            "retry; the new coordinator knows the outcome")
+                    : refusal(ErrorCode.NOT_COORDINATOR, "this node does not coordinate consumer groups", "");
         }
         if (cause instanceof CoordinatorLoadInProgressException) {
             return refusal(
@@ -49,23 +51,21 @@ final class CoordinatorRefusals {
                     "this node is loading the state of consumer groups",
                     "try again shortly");
         }
+        if (cause instanceof CoordinatorNotAvailableException) {
+            return refusal(
+                    ErrorCode.BUSY, "too many requests are waiting for the group coordinator", "try again shortly");
+        }
         if (cause instanceof TimeoutException) {
             return refusal(
                     ErrorCode.METADATA_UNAVAILABLE,
-                    "the change to group \"" + groupId + "\" was not on a majority in time",
+                    "the change to " + group + " did not reach a majority in time",
                     "see which nodes run: raftlog cluster health");
         }
-        return decided(groupId, cause);
-    }
-
-    private static Optional<Refusal> decided(String groupId, Throwable cause) {
-        String told = String.valueOf(cause.getMessage());
         if (cause instanceof UnknownMemberIdException) {
             return refusal(
                     ErrorCode.UNKNOWN_MEMBER,
-                    "group \"" + groupId + "\" does not have this member (any more): " + told,
-                    "join again; its partitions may belong to others now: raftlog group members "
-                            + Names.shellWord(groupId));
+                    group + " does not have this member (any more): " + reason,
+                    "join again; its partitions may belong to others now: " + membersCommand(groupId));
         }
         if (cause instanceof FencedMemberEpochException
                 || cause instanceof StaleMemberEpochException
@@ -73,45 +73,63 @@ final class CoordinatorRefusals {
                 || cause instanceof FencedInstanceIdException) {
             return refusal(
                     ErrorCode.STALE_MEMBER_EPOCH,
-                    "group \"" + groupId + "\" has fenced this member: " + told,
+                    group + " has fenced this member: " + reason,
                     "join again; see why: raftlog group history " + Names.shellWord(groupId));
         }
         if (cause instanceof UnreleasedInstanceIdException) {
             return refusal(
                     ErrorCode.INSTANCE_ID_IN_USE,
-                    told,
-                    "give each member an instance id of its own; see who has it: raftlog group members "
-                            + Names.shellWord(groupId));
+                    reason,
+                    "give each member an instance id of its own; see who has it: " + membersCommand(groupId));
         }
         if (cause instanceof GroupIdNotFoundException) {
-            return refusal(
-                    ErrorCode.UNKNOWN_GROUP,
-                    "there is no group \"" + groupId + "\"",
-                    "see the groups: raftlog group list");
+            return refusal(ErrorCode.UNKNOWN_GROUP, "there is no " + group, "see the groups: raftlog group list");
         }
         if (cause instanceof GroupNotEmptyException) {
-            return Optional.of(notEmpty(groupId));
+            return refusal(
+                    ErrorCode.GROUP_NOT_EMPTY,
+                    group + " has running members",
+                    "stop them; to see which: " + membersCommand(groupId));
+        }
+        if (cause instanceof GroupMaxSizeReachedException) {
+            return refusal(
+                    ErrorCode.LIMIT_EXCEEDED,
+                    group + " has reached the limit of " + limits.members() + " members",
+                    "stop some: " + membersCommand(groupId) + "; or raise group.max.members on every node");
         }
         if (cause instanceof InvalidTxnStateException) {
             return refusal(
                     ErrorCode.INVALID_TRANSACTION_STATE,
-                    "the transaction in which group \"" + groupId + "\" commits is not open (any more)",
+                    "the transaction in which " + group + " commits is not open (any more)",
                     "begin another one");
         }
         if (cause instanceof RecordTooLargeException || cause instanceof RecordBatchTooLargeException) {
-            return refusal(ErrorCode.LIMIT_EXCEEDED, "group \"" + groupId + "\": " + told, "");
+            return refusal(ErrorCode.LIMIT_EXCEEDED, group + ": " + reason, "");
         }
         if (cause instanceof InvalidRequestException || cause instanceof InvalidRegularExpression) {
-            return refusal(ErrorCode.INVALID_REQUEST, "group \"" + groupId + "\": " + told, "");
+            return refusal(ErrorCode.INVALID_REQUEST, group + ": " + reason, "");
         }
         return Optional.empty();
     }
 
-    static Refusal notEmpty(String groupId) {
+    static Refusal tooManyGroups(String groupId, GroupLimits limits) {
+        return limitExceeded(groupId, limits.groups() + " groups", "group.max.groups");
+    }
+
+    static Refusal tooManyOffsets(String groupId, GroupLimits limits) {
+        return limitExceeded(groupId, limits.offsets() + " committed offsets", "group.max.offsets");
+    }
+
+    private static Refusal limitExceeded(String groupId, String limit, String key) {
         return new Refusal(
-                ErrorCode.GROUP_NOT_EMPTY,
-                "group \"" + groupId + "\" has running members",
-                "stop them; to see which: raftlog group members " + Names.shellWord(groupId));
+                ErrorCode.LIMIT_EXCEEDED,
+                "group \"" + groupId + "\" would exceed the cluster's limit of " + limit,
+                "delete unused groups: raftlog group list, raftlog group delete GROUP; or raise " + key
+                        + " on every node");
+    }
+
+    private static String membersCommand(String groupId) {
+        return "raftlog group members " + Names.shellWord(groupId);
     }
 
     private static Optional<Refusal> refusal(ErrorCode code, String message, String hint) {

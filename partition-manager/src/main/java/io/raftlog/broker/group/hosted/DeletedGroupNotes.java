@@ -21,55 +21,56 @@ import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataKey;
  * <p>Confined to the coordinator's thread.
  */
 record DeletedGroupNotes(GroupIndex index) {
-    private record Place(String topic, int partition) {}
+    private record OffsetKey(String topic, int partition) {}
 
     /** The same result, with tombstones for the notes of groups that no longer exist after it. */
     <T> CoordinatorResult<T, CoordinatorRecord> clear(CoordinatorResult<T, CoordinatorRecord> result) {
-        Set<String> gone = goneAfter(result.records());
-        if (gone.isEmpty()) {
+        Set<String> deleted = deletedBy(result.records());
+        if (deleted.isEmpty()) {
             return result;
         }
         List<CoordinatorRecord> records = new ArrayList<>();
         for (CoordinatorRecord record : result.records()) {
-            if (!GroupNote.is(record) || !gone.contains(GroupNote.keyOf(record).getGroupId())) {
+            if (!GroupNote.is(record)
+                    || !deleted.contains(GroupNote.keyOf(record).getGroupId())) {
                 records.add(record);
             }
         }
-        gone.forEach(groupId -> index.notes(groupId).keySet().forEach(key -> records.add(GroupNote.tombstone(key))));
-        return RebalanceHistory.with(result, records);
+        deleted.forEach(groupId -> index.notes(groupId).keySet().forEach(key -> records.add(GroupNote.tombstone(key))));
+        return CoordinatorResults.withRecords(result, records);
     }
 
-    /** The groups that lose members or offsets by these records, and no longer exist after them. */
-    private Set<String> goneAfter(List<CoordinatorRecord> records) {
+    /** The groups that these records change and that no longer exist afterwards. */
+    private Set<String> deletedBy(List<CoordinatorRecord> records) {
         if (records.stream().allMatch(record -> record.value() != null)) {
             return Set.of(); // The usual case.
         }
-        Set<String> gone = new HashSet<>();
-        Map<String, Boolean> described = new HashMap<>();
-        Map<String, Map<Place, Boolean>> kept = new HashMap<>();
+        Set<String> deleted = new HashSet<>();
+        Map<String, Boolean> hasMetadata = new HashMap<>();
+        Map<String, Map<OffsetKey, Boolean>> offsets = new HashMap<>();
         for (CoordinatorRecord record : records) {
-            boolean stays = record.value() != null;
+            boolean exists = record.value() != null;
             if (record.key() instanceof ConsumerGroupMetadataKey group) {
-                described.put(group.groupId(), stays);
-                gone.add(group.groupId());
+                hasMetadata.put(group.groupId(), exists);
+                deleted.add(group.groupId());
             } else if (record.key() instanceof StreamsGroupMetadataKey group) {
-                described.put(group.groupId(), stays);
-                gone.add(group.groupId());
+                hasMetadata.put(group.groupId(), exists);
+                deleted.add(group.groupId());
             } else if (record.key() instanceof GroupMetadataKey group) {
                 // Also written when a group that only had offsets gets its first member.
-                gone.add(group.group());
+                deleted.add(group.group());
             } else if (record.key() instanceof OffsetCommitKey offset) {
-                kept.computeIfAbsent(offset.group(), group -> new HashMap<>())
-                        .put(new Place(offset.topic(), offset.partition()), stays);
-                gone.add(offset.group());
+                offsets.computeIfAbsent(offset.group(), group -> new HashMap<>())
+                        .put(new OffsetKey(offset.topic(), offset.partition()), exists);
+                deleted.add(offset.group());
             }
         }
-        gone.removeIf(group -> described.getOrDefault(group, index.hasEpoch(group))
-                || keepsOffsets(group, kept.getOrDefault(group, Map.of())));
-        return gone;
+        deleted.removeIf(group -> hasMetadata.getOrDefault(group, index.hasEpoch(group))
+                || keepsOffsets(group, offsets.getOrDefault(group, Map.of())));
+        return deleted;
     }
 
-    private boolean keepsOffsets(String groupId, Map<Place, Boolean> changed) {
+    private boolean keepsOffsets(String groupId, Map<OffsetKey, Boolean> changed) {
         long dropped = changed.entrySet().stream()
                 .filter(offset -> !offset.getValue()
                         && index.hasOffset(

@@ -1,8 +1,9 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.broker.group.GroupHeartbeats.Origin;
+import io.raftlog.broker.config.GroupLimits;
+import io.raftlog.broker.config.GroupSettings;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.protocol.Refusal;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -69,7 +70,7 @@ final class GroupCapacity {
         this.inTransactions = inTransactions;
     }
 
-    /** Call before an operation that may create the group. Throws {@link GroupRefusedException} if there is no room. */
+    /** Call before an operation that may create the group. Throws {@link RequestException} if there is no room. */
     void requireRoomForGroup(String groupId) {
         if (index.exists(groupId)) {
             return;
@@ -83,7 +84,7 @@ final class GroupCapacity {
             int excess = all.size() + 1 - limits.groups();
             if (excess > 0) {
                 if (evictable(all).size() < excess) {
-                    throw refuse(limits.noMoreGroups(groupId));
+                    throw refuse(CoordinatorRefusals.tooManyGroups(groupId, limits));
                 }
                 scheduleEviction();
             }
@@ -91,14 +92,14 @@ final class GroupCapacity {
         groupsUpperBound++;
     }
 
-    /** Throws {@link GroupRefusedException} unless the group may have so many more offsets. */
+    /** Throws {@link RequestException} unless there is room for this many new offsets. */
     void requireRoomForOffsets(String groupId, long wanted) {
         if (roomForOffsets(groupId, wanted) < wanted) {
-            throw refuse(limits.noMoreOffsets(groupId));
+            throw refuse(CoordinatorRefusals.tooManyOffsets(groupId, limits));
         }
     }
 
-    /** How many of the wanted new offsets the group may have. */
+    /** How many of the wanted new offsets there is room for. */
     long roomForOffsets(String groupId, long wanted) {
         long free = (long) limits.offsets() - index.offsetCount();
         if (wanted > 0 && wanted > free) {
@@ -113,7 +114,7 @@ final class GroupCapacity {
         return Math.max(0, Math.min(wanted, free));
     }
 
-    /** Offsets of a transaction count from its commit on, which may exceed the limit. */
+    /** A transaction's offsets are counted only when it commits, so its commit may exceed the limit. */
     void onTransactionEnded() {
         if (index.offsetCount() > limits.offsets()) {
             scheduleEviction();
@@ -134,7 +135,7 @@ final class GroupCapacity {
                 break;
             }
             LOG.warn(
-                    "deletes group \"{}\" and its offsets, unused since {}, to make room for others; to keep more,"
+                    "evicting group \"{}\" and its offsets, unused since {}; to keep more groups,"
                             + " raise group.max.groups and group.max.offsets",
                     groupId,
                     Instant.ofEpochMilli(index.lastUsedMs(groupId)));
@@ -145,23 +146,23 @@ final class GroupCapacity {
         if (evicted.isEmpty()) {
             return new CoordinatorResult<>(List.of());
         }
-        var origin = new RequestOrigin(new Origin("raftlog", InetAddress.getLoopbackAddress()), ApiKeys.DELETE_GROUPS);
-        // May be too much for one entry, so the batch is not atomic.
-        return new CoordinatorResult<>(library.deleteGroups(origin, evicted).records(), false);
+        var context = SdkRequestContext.of(ApiKeys.DELETE_GROUPS);
+        // Not atomic, because the records may exceed one entry.
+        return new CoordinatorResult<>(library.deleteGroups(context, evicted).records(), false);
     }
 
     private static long excess(long count, int limit) {
         return count > limit ? count - limit + limit / HEADROOM_DIVISOR : 0;
     }
 
-    /** Idle longest first. An empty group without offsets may be just beginning; if not, the library deletes it. */
+    /** Least recently used first. An empty group without offsets is left to the library: it may be about to start. */
     private List<String> evictable(List<ListedGroup> all) {
         long cutoffMs = time.milliseconds() - settings.offsetsRetention().toMillis();
-        Set<String> committing = inTransactions.get();
+        Set<String> transactional = inTransactions.get();
         return all.stream()
                 .filter(group -> group.groupState().equals("Empty"))
                 .map(ListedGroup::groupId)
-                .filter(groupId -> index.offsetCount(groupId) > 0 && !committing.contains(groupId))
+                .filter(groupId -> index.offsetCount(groupId) > 0 && !transactional.contains(groupId))
                 .filter(groupId -> index.lastUsedMs(groupId) <= cutoffMs)
                 .sorted(Comparator.comparingLong(index::lastUsedMs))
                 .toList();
@@ -171,12 +172,12 @@ final class GroupCapacity {
         return library.listGroups(List.of(), List.of(), Long.MAX_VALUE);
     }
 
-    /** Most responses of Kafka's protocol have no room for the reason, so the node's log tells it. */
-    private GroupRefusedException refuse(Refusal refusal) {
+    /** Logs the reason, because most responses of Kafka's protocol cannot carry it. */
+    private RequestException refuse(Refusal refusal) {
         if (time.hiResClockMs() >= nextWarningMs) {
             nextWarningMs = time.hiResClockMs() + WARNING_INTERVAL_MS;
             LOG.warn("{}; {}", refusal.message(), refusal.hint());
         }
-        return new GroupRefusedException(refusal);
+        return new RequestException(refusal);
     }
 }

@@ -12,7 +12,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Message;
@@ -53,42 +52,39 @@ final class GroupIndex {
     /** @param memberId as text, as in the library's records */
     record MemberKey(String groupId, String memberId) {}
 
-    /** The place of an offset in a group; the library identifies topics by name. */
-    private record Place(String topic, int partition) {}
+    /** Identifies an offset within a group. The library identifies topics by name. */
+    private record OffsetKey(String topic, int partition) {}
 
     /** @param instanceId empty: not a static member */
     record Member(String instanceId, String clientId) {}
 
-    private final Consumer<MemberKey> gone;
-    private final HeartbeatWaiters news;
+    private final HeartbeatWaiters waiters;
     private final TimelineHashMap<String, Integer> epochs;
     private final TimelineHashMap<String, Integer> targetEpochs;
     private final GroupMaps<String, Member> members;
     private final TimelineHashMap<MemberKey, Integer> memberEpochs;
     private final TimelineHashMap<MemberKey, Set<PartitionId>> assigned;
-    private final TimelineHashMap<MemberKey, Set<PartitionId>> held;
+    private final TimelineHashMap<MemberKey, Set<PartitionId>> owned;
     private final TimelineHashMap<MemberKey, Set<PartitionId>> targets;
     private final TimelineHashSet<MemberKey> waiting;
     private final GroupMaps<NoteKey, byte[]> notes;
-    /** With the topic's id: a later topic may have the same name. */
-    private final GroupMaps<Place, UUID> offsets;
+    /** The topic id of each offset, because a later topic may have the same name. */
+    private final GroupMaps<OffsetKey, UUID> offsets;
 
     private final TimelineInteger offsetCount;
     private final TimelineHashMap<String, Long> lastUsedMs;
 
     /**
-     * @param gone called for members that were removed
-     * @param news wakes members whose next heartbeat would change their assignment
-     */
-    GroupIndex(SnapshotRegistry registry, Consumer<MemberKey> gone, HeartbeatWaiters news) {
-        this.gone = gone;
-        this.news = news;
+     * @param waiters woken when their next heartbeat would change their assignment */
+    GroupIndex(SnapshotRegistry registry, HeartbeatWaiters waiters) {
+
+        this.waiters = waiters;
         epochs = new TimelineHashMap<>(registry, 0);
         targetEpochs = new TimelineHashMap<>(registry, 0);
         members = new GroupMaps<>(registry);
         memberEpochs = new TimelineHashMap<>(registry, 0);
         assigned = new TimelineHashMap<>(registry, 0);
-        held = new TimelineHashMap<>(registry, 0);
+        owned = new TimelineHashMap<>(registry, 0);
         targets = new TimelineHashMap<>(registry, 0);
         waiting = new TimelineHashSet<>(registry, 0);
         notes = new GroupMaps<>(registry);
@@ -107,7 +103,7 @@ final class GroupIndex {
         return lastUsedMs.getOrDefault(groupId, 0L);
     }
 
-    private void used(String groupId, long atMs) {
+    private void markUsed(String groupId, long atMs) {
         if (offsetCount(groupId) > 0) {
             lastUsedMs.put(groupId, Math.max(atMs, lastUsedMs(groupId)));
         }
@@ -119,12 +115,12 @@ final class GroupIndex {
     }
 
     boolean hasOffset(String groupId, String topic, int partition) {
-        return offsets.of(groupId).containsKey(new Place(topic, partition));
+        return offsets.of(groupId).containsKey(new OffsetKey(topic, partition));
     }
 
     /** Empty if no such offset is committed. */
     Optional<UUID> topicIdOf(OffsetCommitKey offset) {
-        return Optional.ofNullable(offsets.of(offset.group()).get(new Place(offset.topic(), offset.partition())));
+        return Optional.ofNullable(offsets.of(offset.group()).get(new OffsetKey(offset.topic(), offset.partition())));
     }
 
     /** How many offsets a group has. */
@@ -136,12 +132,12 @@ final class GroupIndex {
     List<OffsetCommitKey> offsetsOf(Set<UUID> topicIds) {
         List<OffsetCommitKey> found = new ArrayList<>();
         offsets.groups()
-                .forEach(groupId -> offsets.of(groupId).forEach((place, topicId) -> {
+                .forEach(groupId -> offsets.of(groupId).forEach((key, topicId) -> {
                     if (topicIds.contains(topicId)) {
                         found.add(new OffsetCommitKey()
                                 .setGroup(groupId)
-                                .setTopic(place.topic())
-                                .setPartition(place.partition()));
+                                .setTopic(key.topic())
+                                .setPartition(key.partition()));
                     }
                 }));
         return found;
@@ -162,26 +158,26 @@ final class GroupIndex {
         return members.of(groupId);
     }
 
-    /** The epoch that a member has reached; 0 for one that is not there. */
+    /** The epoch that a member has reached; 0 for an unknown member. */
     int epoch(MemberKey member) {
         return memberEpochs.getOrDefault(member, 0);
     }
 
-    /** What a member may read. */
+    /** The partitions that a member may read. */
     Set<PartitionId> assigned(MemberKey member) {
         return assigned.getOrDefault(member, Set.of());
     }
 
     /** The partitions that a member may read, and those it has not revoked yet. */
-    Set<PartitionId> held(MemberKey member) {
-        return held.getOrDefault(member, Set.of());
+    Set<PartitionId> owned(MemberKey member) {
+        return owned.getOrDefault(member, Set.of());
     }
 
     Set<PartitionId> target(MemberKey member) {
         return targets.getOrDefault(member, Set.of());
     }
 
-    /** Whether, after these records, a member is to get partitions that other members have not revoked yet. */
+    /** Whether, after these records, a member waits for partitions that other members have not revoked yet. */
     boolean waitsAfter(MemberKey member, List<CoordinatorRecord> records) {
         boolean waits = waiting.contains(member);
         for (CoordinatorRecord record : records) {
@@ -203,39 +199,38 @@ final class GroupIndex {
      * Completes with true once the member's next heartbeat would change its assignment or find that it was removed.
      * Completes with false if the member waits again, or when this node is no longer the coordinator.
      *
-     * @param assignsAtOnce whether a heartbeat makes the library compute an assignment that is due
+     * @param assignsImmediately whether a heartbeat makes the library compute an assignment that is due
      */
-    CompletableFuture<Boolean> news(MemberKey member, boolean assignsAtOnce) {
-        CompletableFuture<Boolean> told = news.await(member);
-        if (hasNews(member, assignsAtOnce)) {
-            news.tell(member);
+    CompletableFuture<Boolean> awaitAssignmentChange(MemberKey member, boolean assignsImmediately) {
+        CompletableFuture<Boolean> changed = waiters.await(member);
+        if (hasAssignmentChange(member, assignsImmediately)) {
+            waiters.wake(member);
         }
-        return told;
+        return changed;
     }
 
-    private boolean hasNews(MemberKey member, boolean assignsAtOnce) {
+    private boolean hasAssignmentChange(MemberKey member, boolean assignsImmediately) {
         if (!members(member.groupId()).containsKey(member.memberId())) {
             return true;
         }
-        if (assignsAtOnce && targetEpochs.getOrDefault(member.groupId(), 0) < epoch(member.groupId())) {
+        if (assignsImmediately && targetEpochs.getOrDefault(member.groupId(), 0) < epoch(member.groupId())) {
             return true;
         }
         if (waiting.contains(member)) {
             Set<PartitionId> missing = new HashSet<>(target(member));
             missing.removeAll(assigned(member));
-            members(member.groupId()).keySet().forEach(other -> missing.removeAll(held(of(member.groupId(), other))));
+            members(member.groupId()).keySet().forEach(other -> missing.removeAll(owned(of(member.groupId(), other))));
             return !missing.isEmpty();
         }
-        boolean letsGo = !held(member).equals(assigned(member));
-        return !letsGo && !target(member).equals(assigned(member));
+        boolean revoking = !owned(member).equals(assigned(member));
+        return !revoking && !target(member).equals(assigned(member));
     }
 
     private static MemberKey of(String groupId, String memberId) {
         return new MemberKey(groupId, memberId);
     }
 
-    /** The groups that have notes. */
-    Set<String> noted() {
+    Set<String> groupsWithNotes() {
         return notes.groups();
     }
 
@@ -253,7 +248,7 @@ final class GroupIndex {
         if (value.isPresent()) {
             notes.put(key.getGroupId(), key, value.get());
             if (key.hasRebalanceSlot()) {
-                used(
+                markUsed(
                         key.getGroupId(),
                         GroupNote.parse(RebalanceNote.parser(), value.get()).getAtMs());
             }
@@ -270,7 +265,7 @@ final class GroupIndex {
                 epochs.remove(group.groupId());
             } else {
                 epochs.put(group.groupId(), ((ConsumerGroupMetadataValue) value).epoch());
-                tellOneMember(group.groupId());
+                wakeOneMember(group.groupId());
             }
         } else if (key instanceof ConsumerGroupTargetAssignmentMetadataKey group) {
             if (value == null) {
@@ -284,13 +279,13 @@ final class GroupIndex {
         } else if (key instanceof ConsumerGroupCurrentMemberAssignmentKey member) {
             replay(of(member.groupId(), member.memberId()), (ConsumerGroupCurrentMemberAssignmentValue) value);
         } else if (key instanceof ConsumerGroupTargetAssignmentMemberKey member) {
-            MemberKey whose = of(member.groupId(), member.memberId());
-            put(targets, whose, targetIn((ConsumerGroupTargetAssignmentMemberValue) value));
-            news.tell(whose);
+            MemberKey owner = of(member.groupId(), member.memberId());
+            put(targets, owner, targetIn((ConsumerGroupTargetAssignmentMemberValue) value));
+            waiters.wake(owner);
         } else if (key instanceof OffsetCommitKey offset) {
             replay(offset, (OffsetCommitValue) value);
         } else if (key instanceof GroupMetadataKey group && value instanceof GroupMetadataValue classic) {
-            used(group.group(), classic.currentStateTimestamp());
+            markUsed(group.group(), classic.currentStateTimestamp());
         } else if (key instanceof StreamsGroupMetadataKey group) {
             if (value == null) {
                 epochs.remove(group.groupId());
@@ -306,7 +301,7 @@ final class GroupIndex {
         }
     }
 
-    /** The library changes a classic group in place, and writes its record without replaying it. */
+    /** The library changes a classic group in key, and writes its record without replaying it. */
     void observe(CoordinatorResult<?, CoordinatorRecord> result) {
         if (!result.replayRecords()) {
             result.records().stream()
@@ -316,16 +311,16 @@ final class GroupIndex {
     }
 
     private void replay(OffsetCommitKey offset, @Nullable OffsetCommitValue value) {
-        Place place = new Place(offset.topic(), offset.partition());
+        OffsetKey key = new OffsetKey(offset.topic(), offset.partition());
         boolean known = hasOffset(offset.group(), offset.topic(), offset.partition());
         if (value != null) {
-            offsets.put(offset.group(), place, TopicsImage.uuid(value.topicId()));
+            offsets.put(offset.group(), key, TopicsImage.uuid(value.topicId()));
             if (!known) {
                 offsetCount.increment();
             }
-            used(offset.group(), value.commitTimestamp());
+            markUsed(offset.group(), value.commitTimestamp());
         } else if (known) {
-            offsets.remove(offset.group(), place);
+            offsets.remove(offset.group(), key);
             offsetCount.decrement();
             if (offsetCount(offset.group()) == 0) {
                 lastUsedMs.remove(offset.group());
@@ -336,9 +331,7 @@ final class GroupIndex {
     private void replay(ConsumerGroupMemberMetadataKey member, @Nullable ConsumerGroupMemberMetadataValue value) {
         if (value == null) {
             members.remove(member.groupId(), member.memberId());
-            MemberKey none = of(member.groupId(), member.memberId());
-            gone.accept(none);
-            news.tell(none);
+            waiters.wake(of(member.groupId(), member.memberId()));
         } else {
             members.put(
                     member.groupId(),
@@ -348,7 +341,7 @@ final class GroupIndex {
     }
 
     private void replay(MemberKey member, @Nullable ConsumerGroupCurrentMemberAssignmentValue value) {
-        Set<PartitionId> before = held(member);
+        Set<PartitionId> before = owned(member);
         Set<PartitionId> partitions = new HashSet<>();
         if (value != null) {
             value.assignedPartitions().forEach(topic -> add(topic.topicId(), topic.partitions(), partitions));
@@ -357,14 +350,14 @@ final class GroupIndex {
         if (value != null) {
             value.partitionsPendingRevocation().forEach(topic -> add(topic.topicId(), topic.partitions(), partitions));
         }
-        put(held, member, Set.copyOf(partitions));
+        put(owned, member, Set.copyOf(partitions));
         if (value == null) {
             memberEpochs.remove(member);
         } else {
             memberEpochs.put(member, value.memberEpoch());
         }
         if (!partitions.containsAll(before)) {
-            tellWhoWaits(member.groupId());
+            wakeWaitingMembers(member.groupId());
         }
         if (value != null && waits(value)) {
             waiting.add(member);
@@ -374,19 +367,19 @@ final class GroupIndex {
     }
 
     /** The library computes a new assignment on the next heartbeat of any member, so one is enough. */
-    private void tellOneMember(String groupId) {
+    private void wakeOneMember(String groupId) {
         for (String memberId : members(groupId).keySet()) {
-            if (news.tell(of(groupId, memberId))) {
+            if (waiters.wake(of(groupId, memberId))) {
                 return;
             }
         }
     }
 
-    private void tellWhoWaits(String groupId) {
+    private void wakeWaitingMembers(String groupId) {
         members(groupId).keySet().stream()
                 .map(memberId -> of(groupId, memberId))
                 .filter(waiting::contains)
-                .forEach(news::tell);
+                .forEach(waiters::wake);
     }
 
     static Set<PartitionId> targetIn(@Nullable ConsumerGroupTargetAssignmentMemberValue value) {
@@ -426,7 +419,7 @@ final class GroupIndex {
         return after;
     }
 
-    /** The member whose metadata the record holds; null for any other record. */
+    /** The member owner metadata the record holds; null for any other record. */
     static @Nullable MemberKey memberOf(CoordinatorRecord record) {
         if (record.key() instanceof ConsumerGroupMemberMetadataKey member) {
             return of(member.groupId(), member.memberId());

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.DescribeQuorumResponseData.Listener;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -28,8 +29,8 @@ import org.apache.kafka.storage.internals.log.VerificationGuard;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The group log of one epoch, in the role of the partition that the library writes to. It answers an append at once
- * with the end offset after it, before the proposal is committed. If a proposal fails, the epoch is over.
+ * The group log of one epoch, in the role of the partition that the library writes to. An append returns
+ * the new end offset before its proposal is committed. A failed proposal ends the epoch.
  *
  * <p>Thread-safe; appended to by one thread at a time.
  */
@@ -39,14 +40,14 @@ final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<Coor
     private final GroupLog log;
     private final long epoch;
     private final Executor loading;
-    private final Consumer<Throwable> broken;
+    private final Consumer<Throwable> onFailure;
     private final OffsetTransactions transactions;
-    private final RecordBytes bytes = new RecordBytes();
+    private final GroupRecordSerde serde = new GroupRecordSerde();
     private final PendingRecords pending = new PendingRecords();
     private @Nullable GroupLogImage image;
     private long nextOffset;
-    /** What the library takes for it: it knows nothing of the records that keep offsets of transactions apart. */
-    private long toldOffset;
+    /** The end offset as the library counts it, without the extra records of {@link PendingRecords}. */
+    private long libraryEndOffset;
 
     private long highWatermark;
     private @Nullable Listener listener;
@@ -59,40 +60,40 @@ final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<Coor
 
     /**
      * @param image the group log at the start of the epoch
-     * @param loading runs the loading of it
-     * @param broken called when an append failed, or its outcome is unknown
+     * @param loading loads the image
+     * @param onFailure called when an append failed, or its outcome is unknown
      */
     GroupLogPartition(
             GroupLog log,
             GroupLogImage image,
             OffsetTransactions transactions,
             Executor loading,
-            Consumer<Throwable> broken) {
+            Consumer<Throwable> onFailure) {
         this.transactions = transactions;
         this.log = log;
         this.epoch = image.epoch();
         this.loading = loading;
-        this.broken = broken;
+        this.onFailure = onFailure;
         this.image = image;
         this.nextOffset = image.endOffset();
-        this.toldOffset = nextOffset;
+        this.libraryEndOffset = nextOffset;
     }
 
     @Override
     public CompletableFuture<LoadSummary> load(TopicPartition shard, CoordinatorPlayback<CoordinatorRecord> playback) {
-        GroupLogImage kept = Objects.requireNonNull(image, "an epoch is loaded once");
+        GroupLogImage snapshot = Objects.requireNonNull(image, "an epoch is loaded once");
         image = null;
-        return CompletableFuture.supplyAsync(() -> load(kept, playback), loading);
+        return CompletableFuture.supplyAsync(() -> load(snapshot, playback), loading);
     }
 
-    private LoadSummary load(GroupLogImage kept, CoordinatorPlayback<CoordinatorRecord> playback) {
-        long begunMs = System.currentTimeMillis();
+    private LoadSummary load(GroupLogImage snapshot, CoordinatorPlayback<CoordinatorRecord> playback) {
+        long startMs = System.currentTimeMillis();
         long size = 0;
-        for (GroupLogImage.Kept one : kept.inOrder()) {
+        for (GroupLogImage.Kept one : snapshot.inOrder()) {
             ByteBuffer value = Objects.requireNonNull(one.record().value());
             ByteBuffer key = one.record().key();
             boolean inTransaction = PendingRecords.is(key);
-            CoordinatorRecord record = bytes.read(one.offset(), inTransaction ? PendingRecords.keyOf(key) : key, value);
+            CoordinatorRecord record = serde.read(one.offset(), inTransaction ? PendingRecords.keyOf(key) : key, value);
             try {
                 if (inTransaction) {
                     playback.replay(
@@ -110,42 +111,42 @@ final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<Coor
             }
             size += one.record().key().remaining() + value.remaining();
         }
-        if (kept.endOffset() > 0) {
+        if (snapshot.endOffset() > 0) {
             // For the library, offset 0 counts as written from the start.
-            playback.updateLastWrittenOffset(kept.endOffset());
-            playback.updateLastCommittedOffset(kept.endOffset());
+            playback.updateLastWrittenOffset(snapshot.endOffset());
+            playback.updateLastCommittedOffset(snapshot.endOffset());
         }
         return new LoadSummary(
-                begunMs, System.currentTimeMillis(), 0, kept.records().size(), size);
+                startMs, System.currentTimeMillis(), 0, snapshot.records().size(), size);
     }
 
     @Override
     public long append(TopicPartition shard, VerificationGuard guard, MemoryRecords records, short transactionVersion) {
-        requireFitting(records);
+        requireMatchingPhase(records);
         List<GroupRecord> appended = new ArrayList<>();
         for (MutableRecordBatch batch : records.batches()) {
             appended.addAll(recordsOf(batch));
-            toldOffset += batch.lastOffset() - batch.baseOffset() + 1;
+            libraryEndOffset += batch.lastOffset() - batch.baseOffset() + 1;
         }
         long base = nextOffset;
         nextOffset = base + appended.size();
-        long told = toldOffset;
+        long endOffset = libraryEndOffset;
         log.append(epoch, base, appended).whenComplete((end, failure) -> {
             if (failure == null) {
-                committed(shard, told);
+                committed(shard, endOffset);
             } else {
-                broken.accept(failure);
+                onFailure.accept(failure);
             }
         });
-        return told;
+        return endOffset;
     }
 
     /**
-     * Offsets that arrive after the end of their transaction would stay pending for ever. An end that arrives when the producer has
-     * begun its next transaction would end that, perhaps in the other way. Both are appended by this thread, and what a producer was
-     * answered is known here.
+     * Refuses late batches. Offsets that arrive after the end of their transaction would stay pending forever, and a late
+     * marker would end the producer's next transaction. The check cannot race: this thread appends both, and this node has
+     * applied every acknowledged command.
      */
-    private void requireFitting(MemoryRecords records) {
+    private void requireMatchingPhase(MemoryRecords records) {
         for (MutableRecordBatch batch : records.batches()) {
             if (batch.isTransactional()) {
                 Phase phase = !batch.isControlBatch()
@@ -190,16 +191,16 @@ final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<Coor
     }
 
     private void committed(TopicPartition shard, long endOffset) {
-        Listener hears;
+        Listener registeredListener;
         synchronized (this) {
             if (endOffset <= highWatermark) {
                 return;
             }
             highWatermark = endOffset;
-            hears = listener;
+            registeredListener = listener;
         }
-        if (hears != null) {
-            hears.onHighWatermarkUpdated(shard, endOffset);
+        if (registeredListener != null) {
+            registeredListener.onHighWatermarkUpdated(shard, endOffset);
         }
     }
 

@@ -20,8 +20,9 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
- * A record of raftlog's own about a group. It is written to the group log together with the library's records, so that
- * both change atomically. {@link RecordBytes} encodes it, because the library's serializer accepts only its own
+ * A record that raftlog adds to those of the library: a rebalance, a reset, or the partition count of a topic.
+ * It is written to the group log together with the library's records, so that
+ * both change atomically. {@link GroupRecordSerde} encodes it, because the library's serializer accepts only its own
  * messages.
  *
  * <p>Immutable.
@@ -54,12 +55,12 @@ final class GroupNote implements ApiMessage {
     static CoordinatorRecord read(byte[] key, byte[] value) {
         CoordinatorRecord record =
                 CoordinatorRecord.record(new GroupNote(key), new ApiMessageAndVersion(new GroupNote(value), (short) 0));
-        NoteKey of = keyOf(record);
-        switch (of.getKindCase()) {
+        NoteKey noteKey = keyOf(record);
+        switch (noteKey.getKindCase()) {
             case REBALANCE_SLOT -> parse(RebalanceNote.parser(), value);
             case RESET -> ResetNotes.read(value);
             case TOPIC_ID -> {
-                ByteStrings.uuid(of.getTopicId());
+                ByteStrings.uuid(noteKey.getTopicId());
                 parse(TopicNote.parser(), value);
             }
             // Written by a later version; kept unchanged.

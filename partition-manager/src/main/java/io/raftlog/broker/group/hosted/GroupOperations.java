@@ -1,23 +1,31 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.broker.group.ConsumerGroupInfo.Cause;
-import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
-import io.raftlog.broker.group.GroupHeartbeats.Heartbeat;
-import io.raftlog.broker.group.GroupHeartbeats.MemberEpoch;
-import io.raftlog.broker.group.GroupHeartbeats.Origin;
-import io.raftlog.broker.group.GroupOffsets.AllOffsets;
+import io.raftlog.broker.config.GroupSettings;
+import io.raftlog.broker.group.Assignments;
+import io.raftlog.broker.group.GroupCoordinator;
+import io.raftlog.broker.group.GroupOffsets;
 import io.raftlog.broker.group.GroupOffsets.Commit;
-import io.raftlog.broker.group.GroupOffsets.Committed;
+import io.raftlog.broker.group.GroupOffsets.MemberEpoch;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.GroupOffsets.PastReset;
-import io.raftlog.broker.group.GroupOffsets.Reset;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
 import io.raftlog.broker.group.hosted.RebalanceHistory.Trigger;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.transaction.TransactionalProducer;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.v1.ResetNote;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.Assignment;
+import io.raftlog.protocol.v1.GroupHeartbeatRequest;
+import io.raftlog.protocol.v1.GroupHeartbeatResponse;
+import io.raftlog.protocol.v1.GroupInfo;
+import io.raftlog.protocol.v1.Rebalance;
+import io.raftlog.protocol.v1.RebalanceCause;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -29,7 +37,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
@@ -39,7 +46,6 @@ import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.utils.Time;
-import org.apache.kafka.coordinator.common.runtime.CoordinatorMetadataImage;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
@@ -52,12 +58,14 @@ import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
  * <p>Confined to the coordinator's thread.
  */
 final class GroupOperations {
+    /** A member that waits for partitions heartbeats this much faster, because no member reads them meanwhile. */
+    private static final int WAITING_HEARTBEAT_SPEEDUP = 5;
+
     private final GroupCoordinatorShard library;
     private final GroupIndex index;
     private final RebalanceHistory history;
     private final ShardOffsets offsets;
-    private final ConsumerGroupInfoReader views;
-    private final MemberLiveness liveness;
+    private final GroupDescriber describer;
     private final SdkSessions sessions;
     private final GroupOverrides overrides;
     private final GroupCapacity capacity;
@@ -65,33 +73,27 @@ final class GroupOperations {
     private final CommitRules rules;
     private final GroupSettings settings;
     private final Time time;
+    private final Supplier<MetadataImage> image;
 
     GroupOperations(
             GroupCoordinatorShard library,
             GroupIndex index,
             RebalanceHistory history,
-            MemberLiveness liveness,
             SdkSessions sessions,
             GroupOverrides overrides,
             GroupCapacity capacity,
             GroupSettings settings,
             Time time,
-            Supplier<CoordinatorMetadataImage> image) {
+            Supplier<MetadataImage> image) {
         this.library = library;
         this.index = index;
         this.history = history;
         this.offsets = new ShardOffsets(library, image);
-        this.views = new ConsumerGroupInfoReader(
-                library,
-                index,
-                liveness,
-                offsets,
-                new ClassicGroupInfoReader(library, image),
-                new StreamsGroupInfoReader(library, image));
+        this.describer = new GroupDescriber(library, index, offsets, image, time);
         this.sessions = sessions;
         this.overrides = overrides;
         this.capacity = capacity;
-        this.liveness = liveness;
+        this.image = image;
         this.topics = new TopicNotes(index, image);
         this.rules = new CommitRules(index, image);
         this.settings = settings;
@@ -102,13 +104,17 @@ final class GroupOperations {
         return library;
     }
 
-    /** A request of a Kafka client. Adds the notes that raftlog writes with every change of a group. */
-    <T> CoordinatorResult<T, CoordinatorRecord> inKafkasWords(
+    /**
+     * Applies the request of a Kafka client, within the limits, and adds raftlog's notes.
+     *
+     * @param createsGroup whether the request creates the group if existing is none
+     */
+    <T> CoordinatorResult<T, CoordinatorRecord> applyKafkaRequest(
             String groupId,
-            boolean begins,
+            boolean createsGroup,
             Trigger trigger,
             Function<GroupCoordinatorShard, CoordinatorResult<T, CoordinatorRecord>> request) {
-        if (begins) {
+        if (createsGroup) {
             capacity.requireRoomForGroup(groupId);
         }
         var result = request.apply(library);
@@ -117,201 +123,223 @@ final class GroupOperations {
     }
 
     private void requireRoomForOffsets(String groupId, Collection<CoordinatorRecord> records) {
-        long first = records.stream()
+        long added = records.stream()
                 .filter(record -> record.value() != null
                         && record.key() instanceof OffsetCommitKey offset
                         && !index.hasOffset(groupId, offset.topic(), offset.partition()))
                 .count();
-        capacity.requireRoomForOffsets(groupId, first);
+        capacity.requireRoomForOffsets(groupId, added);
     }
 
-    GroupOverrides overrides() {
-        return overrides;
+    GroupDescriber describer() {
+        return describer;
     }
 
-    ConsumerGroupInfoReader views() {
-        return views;
+    GroupInfo describe(String groupId, long committed) {
+        return describer
+                .describe(groupId, committed)
+                .setHeartbeatIntervalMs(overrides.sdkHeartbeatIntervalMs(groupId))
+                .setSessionTimeoutMs(overrides.sdkSessionTimeoutMs(groupId))
+                .build();
     }
 
-    CoordinatorResult<ConsumerGroupHeartbeatResponseData, CoordinatorRecord> heartbeat(Heartbeat heartbeat) {
-        MemberKey member =
-                new MemberKey(heartbeat.groupId(), heartbeat.memberId().toString());
-        if (heartbeat.joins()) {
-            capacity.requireRoomForGroup(heartbeat.groupId());
+    CoordinatorResult<GroupHeartbeatResponse, CoordinatorRecord> heartbeat(
+            GroupHeartbeatRequest request, InetAddress clientAddress) {
+        String groupId = request.getGroupId();
+        var member =
+                new MemberKey(groupId, ByteStrings.uuid(request.getMemberId()).toString());
+        if (request.getMemberEpoch() == GroupCoordinator.JOIN_EPOCH) {
+            capacity.requireRoomForGroup(groupId);
         }
-        boolean givenUp = isGivenUp(heartbeat, member);
+        boolean expelled = exceedsProgressTimeout(request, member);
+        GroupHeartbeatRequest effective = expelled
+                ? request.toBuilder()
+                        .setMemberEpoch(GroupCoordinator.LEAVE_EPOCH)
+                        .clearRebalanceTimeoutMs()
+                        .clearSubscription()
+                        .clearOwned()
+                        .build()
+                : request;
+        var context = new SdkRequestContext(ApiKeys.CONSUMER_GROUP_HEARTBEAT, request.getClientId(), clientAddress);
         var result = sessions.heartbeat(
-                member,
-                () -> library.consumerGroupHeartbeat(
-                        new RequestOrigin(heartbeat.origin(), ApiKeys.CONSUMER_GROUP_HEARTBEAT),
-                        KafkaMessages.of(givenUp ? heartbeat.leaving() : heartbeat)));
-        if (heartbeat.leaves() || givenUp) {
-            liveness.remove(member);
+                member, () -> library.consumerGroupHeartbeat(context, KafkaMessages.heartbeat(effective, member)));
+
+        var response = GroupHeartbeatResponse.newBuilder()
+                .setMemberEpoch(result.response().memberEpoch())
+                .setHeartbeatIntervalMs(result.response().heartbeatIntervalMs())
+                .setSessionTimeoutMs(overrides.sdkSessionTimeoutMs(groupId));
+        if (effective.getMemberEpoch() < 0) {
+            describer.onMemberRemoved(member);
         } else {
-            liveness.onHeartbeat(heartbeat);
-            tellAgain(heartbeat, member, result.response());
-            int intervalMs = overrides.sdkHeartbeatIntervalMs(heartbeat.groupId());
-            result.response()
-                    .setHeartbeatIntervalMs(
-                            index.waitsAfter(member, result.records())
-                                    ? Math.min(intervalMs, settings.waitingIntervalMs())
-                                    : intervalMs);
+            describer.onHeartbeat(member, request);
+            response.setHeartbeatIntervalMs(heartbeatIntervalMs(member, result.records()));
+            KafkaMessages.assignment(result.response())
+                    .or(() -> unacknowledgedAssignment(request, member))
+                    .ifPresent(partitions -> response.setAssignment(
+                            Assignment.newBuilder().addAllTopics(Assignments.byTopic(partitions, image.get()))));
         }
-        Trigger trigger =
-                givenUp ? new Trigger(Cause.MEMBER_WITHOUT_PROGRESS, member.memberId()) : triggerOf(heartbeat, member);
-        return topics.note(heartbeat.groupId(), history.note(result, trigger));
+        Trigger trigger = expelled
+                ? new Trigger(RebalanceCause.REBALANCE_CAUSE_MEMBER_WITHOUT_PROGRESS, member.memberId())
+                : trigger(request, member);
+        return topics.note(groupId, history.note(CoordinatorResults.withResponse(result, response.build()), trigger));
     }
 
-    /** A member without progress keeps its partitions as long as there is no other member to read them. */
-    private boolean isGivenUp(Heartbeat heartbeat, MemberKey member) {
-        return heartbeat.activity().hangs()
-                && !heartbeat.joins()
-                && !heartbeat.leaves()
-                && heartbeat.memberEpoch() == index.epoch(member)
-                && index.members(heartbeat.groupId()).size() > 1;
+    /** A member without progress keeps its partitions as long as existing is no other member to read them. */
+    private boolean exceedsProgressTimeout(GroupHeartbeatRequest request, MemberKey member) {
+        return request.getProgressTimeoutMs() > 0
+                && request.getIdleMs() >= request.getProgressTimeoutMs()
+                && request.getMemberEpoch() > 0
+                && request.getMemberEpoch() == index.epoch(member)
+                && index.members(member.groupId()).size() > 1;
+    }
+
+    private int heartbeatIntervalMs(MemberKey member, List<CoordinatorRecord> records) {
+        int intervalMs = overrides.sdkHeartbeatIntervalMs(member.groupId());
+        return index.waitsAfter(member, records)
+                ? Math.min(intervalMs, Math.max(1, settings.heartbeatIntervalMs() / WAITING_HEARTBEAT_SPEEDUP))
+                : intervalMs;
     }
 
     /**
-     * The library sends an assignment once. If that answer is lost, or belonged to a duplicate heartbeat, the member
+     * The library sends an assignment once. If that response is lost, or belonged to a duplicate heartbeat, the member
      * would never read its partitions. So the assignment is repeated until the member reports it as owned.
      */
-    private void tellAgain(Heartbeat heartbeat, MemberKey member, ConsumerGroupHeartbeatResponseData answer) {
-        Set<PartitionId> assigned = index.assigned(member);
-        if (answer.assignment() == null
-                && heartbeat.owned().isPresent()
-                && !heartbeat.owned().get().equals(assigned)) {
-            answer.setAssignment(KafkaMessages.assignment(assigned));
-        }
+    private Optional<Set<PartitionId>> unacknowledgedAssignment(GroupHeartbeatRequest request, MemberKey member) {
+        return Optional.of(index.assigned(member))
+                .filter(assigned ->
+                        request.hasOwned() && !KafkaMessages.owned(request).equals(assigned));
     }
 
-    private Trigger triggerOf(Heartbeat heartbeat, MemberKey member) {
-        Cause cause;
-        if (heartbeat.leaves()) {
-            cause = Cause.MEMBER_LEFT;
-        } else if (heartbeat.joins()) {
-            cause = replaces(heartbeat) ? Cause.MEMBER_REPLACED : Cause.MEMBER_JOINED;
-        } else {
-            cause = heartbeat.subscription().isPresent() ? Cause.SUBSCRIPTION_CHANGED : Cause.TOPICS_CHANGED;
+    private Trigger trigger(GroupHeartbeatRequest request, MemberKey member) {
+        if (request.getMemberEpoch() < 0) {
+            return new Trigger(RebalanceCause.REBALANCE_CAUSE_MEMBER_LEFT, member.memberId());
         }
-        return new Trigger(cause, cause == Cause.TOPICS_CHANGED ? "" : member.memberId());
-    }
-
-    private boolean replaces(Heartbeat heartbeat) {
-        return !heartbeat.instanceId().isEmpty()
-                && index.members(heartbeat.groupId()).values().stream()
-                        .anyMatch(member -> member.instanceId().equals(heartbeat.instanceId()));
+        if (request.getMemberEpoch() == GroupCoordinator.JOIN_EPOCH) {
+            boolean replaces = !request.getInstanceId().isEmpty()
+                    && index.members(member.groupId()).values().stream()
+                            .anyMatch(other -> other.instanceId().equals(request.getInstanceId()));
+            return new Trigger(
+                    replaces
+                            ? RebalanceCause.REBALANCE_CAUSE_MEMBER_REPLACED
+                            : RebalanceCause.REBALANCE_CAUSE_MEMBER_JOINED,
+                    member.memberId());
+        }
+        return request.hasSubscription()
+                ? new Trigger(RebalanceCause.REBALANCE_CAUSE_SUBSCRIPTION_CHANGED, member.memberId())
+                : Trigger.TOPICS;
     }
 
     boolean unsettled(String groupId) {
         return history.unsettled(groupId);
     }
 
-    CompletableFuture<Boolean> news(MemberKey member) {
-        return index.news(member, !overrides.delaysAssignments(member.groupId()));
+    CompletableFuture<Boolean> awaitAssignmentChange(MemberKey member) {
+        return index.awaitAssignmentChange(member, !overrides.delaysAssignments(member.groupId()));
     }
 
     /** Records that a rebalance has settled, if it has. */
     CoordinatorResult<Void, CoordinatorRecord> settle(String groupId) {
-        return history.unsettled(groupId) && views.stable(groupId)
+        return history.unsettled(groupId) && describer.isStable(groupId)
                 ? history.settled(groupId)
                 : new CoordinatorResult<>(List.of());
     }
 
-    CoordinatorResult<Committed, CoordinatorRecord> commit(Commit commit) {
+    CoordinatorResult<Map<PartitionId, Refusal>, CoordinatorRecord> commit(Commit commit) {
         if (commit.member().isEmpty()) {
             requireNoMembers(commit.groupId());
             capacity.requireRoomForGroup(commit.groupId());
         }
         Map<PartitionId, Refusal> refused = new HashMap<>();
-        List<Offset> accepted = judge(commit, refused);
+        List<Offset> accepted = validate(commit, refused);
         // Called even if nothing is left to commit: the library checks whether the member is fenced.
-        return commit(commit.groupId(), commit.member(), commit.origin(), accepted, refused, List.of());
+        return commit(commit.groupId(), commit.member(), accepted, refused, List.of());
     }
 
-    /** All or none. No notes are written: they would belong to the transaction. */
-    CoordinatorResult<Committed, CoordinatorRecord> commitInTransaction(Commit commit, TransactionalProducer producer) {
+    /** Accepts all offsets or none. Writes no notes, because they would become part of the transaction. */
+    CoordinatorResult<Map<PartitionId, Refusal>, CoordinatorRecord> commitInTransaction(
+            Commit commit, TransactionalProducer producer) {
         Map<PartitionId, Refusal> refused = new HashMap<>();
-        List<Offset> accepted = judge(commit, refused);
+        List<Offset> accepted = validate(commit, refused);
         Map<String, UUID> topicIds = new HashMap<>();
         accepted.forEach(
                 offset -> topicIds.put(offset.topic(), offset.partition().topicId()));
         var result = commitInTransaction(
-                new RequestOrigin(commit.origin(), ApiKeys.TXN_OFFSET_COMMIT),
+                SdkRequestContext.of(ApiKeys.TXN_OFFSET_COMMIT),
                 KafkaMessages.commit(commit.groupId(), commit.member(), accepted, producer),
                 topicIds);
         KafkaMessages.refused(result.response()).ifPresent(refusal -> {
-            throw new GroupRefusedException(refusal);
+            throw new RequestException(refusal);
         });
         refused.values().stream().findFirst().ifPresent(refusal -> {
-            throw new GroupRefusedException(refusal);
+            throw new RequestException(refusal);
         });
-        return new CoordinatorResult<>(result.records(), new Committed(Map.of()));
+        return new CoordinatorResult<>(result.records(), Map.of());
     }
 
-    /** @param topicIds by name. The library stores none, and takes such an offset for that of any topic of the name */
+    /** @param topicIds by name. The library stores no id here, so the offset would also apply to a later topic of that name */
     CoordinatorResult<TxnOffsetCommitResponseData, CoordinatorRecord> commitInTransaction(
-            AuthorizableRequestContext origin, TxnOffsetCommitRequestData request, Map<String, UUID> topicIds) {
+            AuthorizableRequestContext context, TxnOffsetCommitRequestData request, Map<String, UUID> topicIds) {
         capacity.requireRoomForGroup(request.groupId());
-        var result = library.commitTransactionalOffset(origin, request);
+        var result = library.commitTransactionalOffset(context, request);
         requireRoomForOffsets(request.groupId(), result.records());
         result.records().forEach(offset -> KafkaMessages.setTopicId(offset, topicIds));
         return result;
     }
 
     /** Returns the offsets that may be committed, and adds a refusal for each other one. */
-    private List<Offset> judge(Commit commit, Map<PartitionId, Refusal> refused) {
+    private List<Offset> validate(Commit commit, Map<PartitionId, Refusal> refused) {
         long room = capacity.roomForOffsets(
                 commit.groupId(),
                 commit.offsets().stream()
-                        .filter(offset -> isFirst(commit.groupId(), offset))
+                        .filter(offset -> isNew(commit.groupId(), offset))
                         .count());
         List<Offset> accepted = new ArrayList<>();
-        Map<PartitionId, Offset> kept = commit.rewind() ? Map.of() : offsets.of(commit.groupId(), commit.offsets());
+        Map<PartitionId, Offset> committed =
+                commit.rewind() ? Map.of() : offsets.of(commit.groupId(), commit.offsets());
         for (Offset offset : commit.offsets()) {
-            boolean first = isFirst(commit.groupId(), offset);
+            boolean added = isNew(commit.groupId(), offset);
             Optional<Refusal> refusal =
-                    rules.refusal(commit, offset, Optional.ofNullable(kept.get(offset.partition())));
-            if (refusal.isEmpty() && first && room <= 0) {
-                refusal = Optional.of(settings.limits().noMoreOffsets(commit.groupId()));
+                    rules.refusal(commit, offset, Optional.ofNullable(committed.get(offset.partition())));
+            if (refusal.isEmpty() && added && room <= 0) {
+                refusal = Optional.of(CoordinatorRefusals.tooManyOffsets(commit.groupId(), settings.limits()));
             }
             if (refusal.isPresent()) {
                 refused.put(offset.partition(), refusal.get());
             } else {
                 accepted.add(offset);
-                room -= first ? 1 : 0;
+                room -= added ? 1 : 0;
             }
         }
         return accepted;
     }
 
-    private CoordinatorResult<Committed, CoordinatorRecord> commit(
+    private CoordinatorResult<Map<PartitionId, Refusal>, CoordinatorRecord> commit(
             String groupId,
             Optional<MemberEpoch> member,
-            Origin origin,
             List<Offset> accepted,
             Map<PartitionId, Refusal> refused,
-            List<CoordinatorRecord> more) {
+            List<CoordinatorRecord> extraRecords) {
         var result = library.commitOffset(
-                new RequestOrigin(origin, ApiKeys.OFFSET_COMMIT), KafkaMessages.commit(groupId, member, accepted));
+                SdkRequestContext.of(ApiKeys.OFFSET_COMMIT), KafkaMessages.commit(groupId, member, accepted));
         KafkaMessages.refused(result.response(), refused);
         List<CoordinatorRecord> records = new ArrayList<>(result.records());
-        records.addAll(more);
-        return topics.note(groupId, new CoordinatorResult<>(records, new Committed(refused)));
+        records.addAll(extraRecords);
+        return topics.note(groupId, new CoordinatorResult<>(records, refused));
     }
 
-    AllOffsets offsets(String groupId, Optional<MemberEpoch> member, long committed) {
-        return new AllOffsets(offsets.all(groupId, member, committed), topics.sizes(groupId));
+    GroupOffsets offsets(String groupId, Optional<MemberEpoch> member, long committed) {
+        return new GroupOffsets(offsets.all(groupId, member, committed), topics.partitionCounts(groupId));
     }
 
     /**
-     * As the library answers a Kafka client. Asked for all topics, the library names them without their ids, and includes
-     * deleted ones until their offsets are cleared.
+     * Fetches offsets for a Kafka client. For a request of all topics, the library omits the topic ids and includes deleted
+     * topics until their offsets are removed. Both are corrected here.
      */
     OffsetFetchResponseGroup fetchOffsets(OffsetFetchRequestGroup request, long committed) {
         OffsetFetchResponseGroup response = library.fetchOffsets(request, committed);
         if (request.topics() == null) {
             for (OffsetFetchResponseTopics topic : response.topics()) {
-                Optional<UUID> id = offsets.topicId(topic.name());
+                Optional<UUID> id = image.get().topic(topic.name()).map(RegisteredTopic::id);
                 id.ifPresent(present -> topic.setTopicId(TopicsImage.uuid(present)));
                 topic.partitions()
                         .removeIf(partition -> id.isEmpty()
@@ -327,29 +355,28 @@ final class GroupOperations {
         return response;
     }
 
-    AllOffsets stableOffsets(String groupId, Optional<MemberEpoch> member, Collection<PartitionId> partitions) {
-        return new AllOffsets(offsets.stable(groupId, member, partitions), topics.sizes(groupId));
+    GroupOffsets stableOffsets(String groupId, Optional<MemberEpoch> member, Collection<PartitionId> partitions) {
+        return new GroupOffsets(offsets.stable(groupId, member, partitions), topics.partitionCounts(groupId));
     }
 
     List<Rebalance> history(String groupId, long committed) {
-        views.require(groupId, committed);
+        describer.describe(groupId, committed);
         return history.history(groupId);
     }
 
-    CoordinatorResult<Committed, CoordinatorRecord> reset(Reset reset) {
-        views.require(reset.groupId(), Long.MAX_VALUE);
-        Map<PartitionId, Offset> kept = offsets.of(reset.groupId(), reset.to());
-        List<Offset> former = reset.to().stream()
-                .map(to -> kept.getOrDefault(to.partition(), new Offset(to.partition(), to.topic(), -1, -1, "")))
+    CoordinatorResult<Map<PartitionId, Refusal>, CoordinatorRecord> reset(String groupId, List<Offset> targets) {
+        describer.describe(groupId, Long.MAX_VALUE);
+        Map<PartitionId, Offset> committed = offsets.of(groupId, targets);
+        List<Offset> previous = targets.stream()
+                .map(to -> committed.getOrDefault(to.partition(), Offset.none(to.partition(), to.topic())))
                 .toList();
-        if (offsetsIn(former).equals(offsetsIn(reset.to()))) {
+        if (offsetsIn(previous).equals(offsetsIn(targets))) {
             // A new note would replace that of the last reset, which could then no longer be undone.
-            requireNoMembers(reset.groupId());
-            return new CoordinatorResult<>(List.of(), new Committed(Map.of()));
+            requireNoMembers(groupId);
+            return new CoordinatorResult<>(List.of(), Map.of());
         }
-        ResetNote note = ResetNotes.note(time.milliseconds(), former);
-        return move(
-                reset.groupId(), reset.to(), reset.origin(), GroupNote.record(ResetNotes.key(reset.groupId()), note));
+        ResetNote note = ResetNotes.note(time.milliseconds(), previous);
+        return move(groupId, targets, GroupNote.record(ResetNotes.key(groupId), note));
     }
 
     private static List<Long> offsetsIn(List<Offset> offsets) {
@@ -357,71 +384,74 @@ final class GroupOperations {
     }
 
     PastReset lastReset(String groupId) {
-        views.require(groupId, Long.MAX_VALUE);
+        describer.describe(groupId, Long.MAX_VALUE);
         return index.note(ResetNotes.key(groupId))
                 .map(ResetNotes::read)
-                .orElseThrow(() -> new GroupRefusedException(new Refusal(
+                .orElseThrow(() -> new RequestException(new Refusal(
                         ErrorCode.NOTHING_TO_UNDO,
                         "no reset of group \"" + groupId + "\" can be undone: none was applied, or the last was undone"
                                 + " already",
                         "")));
     }
 
-    CoordinatorResult<Committed, CoordinatorRecord> undo(String groupId, PastReset reset, Origin origin) {
+    CoordinatorResult<Map<PartitionId, Refusal>, CoordinatorRecord> undo(String groupId, PastReset reset) {
         if (lastReset(groupId).atMs() != reset.atMs()) {
-            throw new GroupRefusedException(new Refusal(
-                    ErrorCode.NOTHING_TO_UNDO, "group \"" + groupId + "\" was reset again meanwhile", "look again"));
+            throw new RequestException(new Refusal(
+                    ErrorCode.NOTHING_TO_UNDO,
+                    "group \"" + groupId + "\" was reset again meanwhile",
+                    "repeat the dry run"));
         }
-        return move(groupId, reset.former(), origin, GroupNote.tombstone(ResetNotes.key(groupId)));
+        return move(groupId, reset.previous(), GroupNote.tombstone(ResetNotes.key(groupId)));
     }
 
-    private CoordinatorResult<Committed, CoordinatorRecord> move(
-            String groupId, List<Offset> to, Origin origin, CoordinatorRecord note) {
+    private CoordinatorResult<Map<PartitionId, Refusal>, CoordinatorRecord> move(
+            String groupId, List<Offset> to, CoordinatorRecord note) {
         requireNoMembers(groupId);
         Map<PartitionId, Refusal> refused = new HashMap<>();
         to.forEach(offset -> rules.deleted(offset).ifPresent(why -> refused.put(offset.partition(), why)));
-        List<Offset> there = to.stream()
+        List<Offset> existing = to.stream()
                 .filter(offset -> !refused.containsKey(offset.partition()))
                 .toList();
-        requireRoomForOffsets(groupId, there);
-        List<CoordinatorRecord> more = new ArrayList<>();
-        there.stream()
+        requireRoomForOffsets(groupId, existing);
+        List<CoordinatorRecord> extraRecords = new ArrayList<>();
+        existing.stream()
                 .filter(offset -> offset.offset() < 0)
-                .forEach(offset -> more.add(CoordinatorRecord.tombstone(new OffsetCommitKey()
+                .forEach(offset -> extraRecords.add(CoordinatorRecord.tombstone(new OffsetCommitKey()
                         .setGroup(groupId)
                         .setTopic(offset.topic())
                         .setPartition(offset.partition().partition()))));
-        more.add(note);
-        List<Offset> set = there.stream().filter(offset -> offset.offset() >= 0).toList();
-        return commit(groupId, Optional.empty(), origin, set, refused, more);
+        extraRecords.add(note);
+        List<Offset> set =
+                existing.stream().filter(offset -> offset.offset() >= 0).toList();
+        return commit(groupId, Optional.empty(), set, refused, extraRecords);
     }
 
-    CoordinatorResult<String, CoordinatorRecord> delete(String groupId, Origin origin) {
-        var result = library.deleteGroups(new RequestOrigin(origin, ApiKeys.DELETE_GROUPS), List.of(groupId));
+    CoordinatorResult<Void, CoordinatorRecord> delete(String groupId) {
+        var result = library.deleteGroups(SdkRequestContext.of(ApiKeys.DELETE_GROUPS), List.of(groupId));
         for (DeletableGroupResult one : result.response()) {
             Errors error = Errors.forCode(one.errorCode());
             if (error != Errors.NONE) {
                 throw error.exception();
             }
         }
-        return new CoordinatorResult<>(result.records(), groupId);
+        return new CoordinatorResult<>(result.records());
     }
 
     private void requireNoMembers(String groupId) {
-        if (!index.members(groupId).isEmpty() || views.classicGroups().hasMembers(groupId)) {
-            throw new GroupRefusedException(CoordinatorRefusals.notEmpty(groupId));
+        if (describer.hasMembers(groupId)) {
+            throw Errors.NON_EMPTY_GROUP.exception();
         }
     }
 
     /** Offsets that are set together are all accepted or all refused. */
     private void requireRoomForOffsets(String groupId, List<Offset> set) {
-        long first = set.stream()
-                .filter(offset -> offset.offset() >= 0 && isFirst(groupId, offset))
+        long added = set.stream()
+                .filter(offset -> offset.offset() >= 0 && isNew(groupId, offset))
                 .count();
-        capacity.requireRoomForOffsets(groupId, first);
+        capacity.requireRoomForOffsets(groupId, added);
     }
 
-    private boolean isFirst(String groupId, Offset offset) {
+    private boolean isNew(String groupId, Offset offset) {
         return !index.hasOffset(groupId, offset.topic(), offset.partition().partition());
     }
 }

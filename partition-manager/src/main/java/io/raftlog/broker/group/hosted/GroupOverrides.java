@@ -1,5 +1,6 @@
 package io.raftlog.broker.group.hosted;
 
+import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.metadata.GroupConfigs;
 import java.util.Map;
 import java.util.Optional;
@@ -12,14 +13,14 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
 
 /**
- * Puts the settings of single groups into effect, for the library and for the SDK's members. The library keeps each value
- * within this node's bounds.
+ * Applies the settings of individual groups, for the library and for the SDK's members. The library clamps each value to
+ * this node's bounds.
  *
  * <p>Thread-safe, except {@link #update}, which one thread calls at a time.
  */
 final class GroupOverrides {
-    /** An SDK member sends at least so many heartbeats in a session that its group has set. */
-    private static final int MIN_HEARTBEATS = 5;
+    /** The minimum number of an SDK member's heartbeats within a session timeout that its group overrides. */
+    private static final int MIN_HEARTBEATS_PER_SESSION = 5;
 
     private final GroupSettings settings;
     private final GroupConfigManager library;
@@ -27,7 +28,7 @@ final class GroupOverrides {
 
     GroupOverrides(GroupSettings settings) {
         this.settings = settings;
-        AbstractConfig node = settings.library();
+        AbstractConfig node = settings.coordinatorConfig();
         var coordinator = new GroupCoordinatorConfig(node);
         var share = new ShareGroupConfig(node);
         this.library = new GroupConfigManager(coordinator.extractGroupConfigMap(share), coordinator, share);
@@ -62,11 +63,12 @@ final class GroupOverrides {
 
     int sdkHeartbeatIntervalMs(String groupId) {
         return ownSessionTimeoutMs(groupId)
-                .map(session -> Math.min(settings.heartbeatIntervalMs(), Math.max(1, session / MIN_HEARTBEATS)))
+                .map(session ->
+                        Math.min(settings.heartbeatIntervalMs(), Math.max(1, session / MIN_HEARTBEATS_PER_SESSION)))
                 .orElse(settings.heartbeatIntervalMs());
     }
 
-    /** Whether the library may put off a new assignment ({@code consumer.assignment.interval.ms}). */
+    /** Whether the library may delay a new assignment ({@code consumer.assignment.interval.ms}). */
     boolean delaysAssignments(String groupId) {
         return library.groupConfig(groupId)
                         .flatMap(GroupConfig::consumerAssignmentIntervalMs)

@@ -1,9 +1,12 @@
 package io.raftlog.broker.group.hosted;
 
+import io.raftlog.broker.config.GroupSettings;
+import io.raftlog.metadata.MetadataImage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -38,80 +41,76 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the coordinator's thread.
  */
 final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
-    private static final long BEFORE_CLEARING_AGAIN_MS = 1_000;
+    private static final long CLEANUP_RETRY_BACKOFF_MS = 1_000;
 
     private final GroupCoordinatorShard library;
     private final GroupIndex index;
-    private final DeletedGroupNotes gone;
+    private final DeletedGroupNotes deletedNotes;
     private final CoordinatorTimer<CoordinatorRecord> timer;
-    private final OrphanedGroupRecords leftovers;
+    private final OrphanedGroupRecords orphans;
     private final GroupOperations operations;
     private final SdkSessions sessions;
     private final GroupCapacity capacity;
-    /** What the index has not heard of yet, because it belongs to an open transaction; by producer id. */
+    /** The records of open transactions, by producer id. The index gets them when their transaction commits. */
     private final TimelineHashMap<Long, List<CoordinatorRecord>> pending;
 
-    private CoordinatorMetadataImage topics = CoordinatorMetadataImage.EMPTY;
+    private MetadataImage topics;
 
-    private GroupShard(
-            GroupCoordinatorShard library,
-            GroupIndex index,
-            RebalanceHistory history,
-            DeletedGroupNotes gone,
-            CoordinatorTimer<CoordinatorRecord> timer,
-            MemberLiveness liveness,
-            SdkSessions sessions,
-            GroupOverrides overrides,
-            GroupSettings settings,
-            SnapshotRegistry registry,
-            Time time) {
-        this.pending = new TimelineHashMap<>(registry, 0);
-        this.library = library;
-        this.index = index;
-        this.gone = gone;
-        this.timer = timer;
-        this.leftovers = new OrphanedGroupRecords(index, () -> topics);
-        this.sessions = sessions;
-        this.capacity = new GroupCapacity(library, index, settings, timer, time, this::groupsInTransactions);
-        this.operations = new GroupOperations(
-                library, index, history, liveness, sessions, overrides, capacity, settings, time, () -> topics);
+    private GroupShard(Builder builder) {
+        SnapshotRegistry registry = Objects.requireNonNull(builder.registry);
+        Time time = Objects.requireNonNull(builder.time);
+        topics = builder.topics;
+        pending = new TimelineHashMap<>(registry, 0);
+        index = new GroupIndex(registry, builder.waiters);
+        deletedNotes = new DeletedGroupNotes(index);
+        sessions = new SdkSessions(registry, builder.overrides);
+        var history = new RebalanceHistory(index, time);
+        timer = new GroupTimer(Objects.requireNonNull(builder.timer), history, deletedNotes, sessions);
+        library = (GroupCoordinatorShard) builder.library
+                .withTimer(timer)
+                .withExecutor(new GroupExecutor(Objects.requireNonNull(builder.executor), history, deletedNotes))
+                .build();
+        orphans = new OrphanedGroupRecords(index, () -> topics);
+        capacity = new GroupCapacity(library, index, builder.settings, timer, time, this::groupsInTransactions);
+        operations = new GroupOperations(
+                library, index, history, sessions, builder.overrides, capacity, builder.settings, time, () -> topics);
     }
 
     GroupOperations operations() {
         return operations;
     }
 
-    /** Changes groups. */
+    /** Runs an operation, and deletes the notes of the groups that it deletes. */
     <T> CoordinatorResult<T, CoordinatorRecord> write(
             Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
-        return gone.clear(operation.apply(operations));
+        return deletedNotes.clear(operation.apply(operations));
     }
 
     @Override
     public void onLoaded(CoordinatorMetadataImage newImage) {
-        topics = newImage;
+        topics = ((TopicsImage) newImage).image();
         library.onLoaded(newImage);
-        clearLeftovers();
+        deleteOrphans();
     }
 
     @Override
     public void onMetadataUpdate(CoordinatorMetadataDelta delta, CoordinatorMetadataImage newImage) {
-        topics = newImage;
+        topics = ((TopicsImage) newImage).image();
         library.onMetadataUpdate(delta, newImage);
         if (!delta.deletedTopicIds().isEmpty()) {
-            clearLeftovers();
+            deleteOrphans();
         }
     }
 
     /** If this fails, the timer runs it again. The next coordinator does the same check when it starts. */
-    private void clearLeftovers() {
+    private void deleteOrphans() {
         timer.schedule(
-                "clear-leftovers",
+                "clear-orphans",
                 0,
                 TimeUnit.MILLISECONDS,
                 true,
-                BEFORE_CLEARING_AGAIN_MS,
-                () -> leftovers.clear(pendingKeys()));
+                CLEANUP_RETRY_BACKOFF_MS,
+                () -> orphans.clear(pendingKeys()));
     }
 
     @Override
@@ -129,7 +128,8 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
                 index.replay(record);
                 sessions.replay(record);
                 if (record.value() == null) {
-                    forgetPending(record);
+                    removePending(record);
+                    Optional.ofNullable(GroupIndex.memberOf(record)).ifPresent(operations.describer()::onMemberRemoved);
                 }
             } else {
                 List<CoordinatorRecord> records = new ArrayList<>(pending.getOrDefault(producerId, List.of()));
@@ -139,8 +139,8 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
         }
     }
 
-    /** As the library does: an offset that was removed does not come back with an open transaction. */
-    private void forgetPending(CoordinatorRecord removed) {
+    /** As in the library, an open transaction does not restore a deleted offset. */
+    private void removePending(CoordinatorRecord removed) {
         Map.copyOf(pending)
                 .forEach((producer, records) -> pending.put(
                         producer,
@@ -156,7 +156,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
         if (records == null) {
             return;
         }
-        Set<UUID> deleted = TopicsImage.deleted(topics);
+        Set<UUID> deleted = topics.deletedTopics();
         for (CoordinatorRecord record : records) {
             OffsetCommitKey key = (OffsetCommitKey) record.key();
             UUID topicId = TopicsImage.uuid(((OffsetCommitValue) record.value().message()).topicId());
@@ -166,7 +166,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
                 index.replay(record);
             }
             if (index.topicIdOf(key).filter(deleted::contains).isPresent()) {
-                clearLeftovers();
+                deleteOrphans();
             }
         }
         capacity.onTransactionEnded();
@@ -185,11 +185,11 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
                 .collect(Collectors.toSet());
     }
 
-    /** Creates the shard when the runtime asks for it. */
+    /** Creates the shard when the runtime loads the group log. */
     static final class Builder implements CoordinatorShardBuilder<GroupShard, CoordinatorRecord> {
         private final GroupCoordinatorShard.Builder library;
-        private final MemberLiveness attendance;
-        private final HeartbeatWaiters news;
+        private final MetadataImage topics;
+        private final HeartbeatWaiters waiters;
         private final GroupSettings settings;
         private final GroupOverrides overrides;
         private @Nullable SnapshotRegistry registry;
@@ -199,82 +199,64 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
 
         Builder(
                 GroupCoordinatorShard.Builder library,
-                MemberLiveness liveness,
-                HeartbeatWaiters news,
+                MetadataImage topics,
+                HeartbeatWaiters waiters,
                 GroupSettings settings,
                 GroupOverrides overrides) {
             this.overrides = overrides;
             this.library = library;
-            this.attendance = liveness;
-            this.news = news;
+            this.topics = topics;
+            this.waiters = waiters;
             this.settings = settings;
         }
 
         @Override
-        public Builder withSnapshotRegistry(SnapshotRegistry given) {
-            registry = given;
-            library.withSnapshotRegistry(given);
+        public Builder withSnapshotRegistry(SnapshotRegistry value) {
+            registry = value;
+            library.withSnapshotRegistry(value);
             return this;
         }
 
         @Override
-        public Builder withLogContext(LogContext given) {
-            library.withLogContext(given);
+        public Builder withLogContext(LogContext value) {
+            library.withLogContext(value);
             return this;
         }
 
         @Override
-        public Builder withTime(Time given) {
-            time = given;
-            library.withTime(given);
+        public Builder withTime(Time value) {
+            time = value;
+            library.withTime(value);
             return this;
         }
 
         @Override
-        public Builder withTimer(CoordinatorTimer<CoordinatorRecord> given) {
-            timer = given;
+        public Builder withTimer(CoordinatorTimer<CoordinatorRecord> value) {
+            timer = value;
             return this;
         }
 
         @Override
-        public Builder withExecutor(CoordinatorExecutor<CoordinatorRecord> given) {
-            executor = given;
+        public Builder withExecutor(CoordinatorExecutor<CoordinatorRecord> value) {
+            executor = value;
             return this;
         }
 
         @Override
-        public Builder withCoordinatorMetrics(CoordinatorMetrics given) {
-            library.withCoordinatorMetrics(given);
+        public Builder withCoordinatorMetrics(CoordinatorMetrics value) {
+            library.withCoordinatorMetrics(value);
             return this;
         }
 
         @Override
-        public Builder withTopicPartition(TopicPartition given) {
-            library.withTopicPartition(given);
+        public Builder withTopicPartition(TopicPartition value) {
+            library.withTopicPartition(value);
             return this;
         }
 
         @Override
         public GroupShard build() {
-            Time clock = Objects.requireNonNull(time);
-            GroupIndex index = new GroupIndex(Objects.requireNonNull(registry), attendance::remove, news);
-            RebalanceHistory history = new RebalanceHistory(index, clock);
-            DeletedGroupNotes gone = new DeletedGroupNotes(index);
-            var sessions = new SdkSessions(registry, overrides);
-            var noting = new NotingTimer(Objects.requireNonNull(timer), history, gone, sessions);
-            library.withTimer(noting).withExecutor(new NotingExecutor(Objects.requireNonNull(executor), history, gone));
-            return new GroupShard(
-                    (GroupCoordinatorShard) library.build(),
-                    index,
-                    history,
-                    gone,
-                    noting,
-                    attendance,
-                    sessions,
-                    overrides,
-                    settings,
-                    registry,
-                    clock);
+            return new GroupShard(this);
         }
     }
 }

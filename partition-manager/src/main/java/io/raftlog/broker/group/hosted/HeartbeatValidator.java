@@ -18,7 +18,7 @@ import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TopicInf
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks heartbeats of consumer groups (KIP-848) and streams groups (KIP-1071), which the library's shard takes to be
+ * Checks heartbeats of consumer groups (KIP-848) and streams groups (KIP-1071), which the library's shard assumes to be
  * valid. A heartbeat with several faults gets the error that Kafka gives it, so the order of the checks matters.
  *
  * <p>Each method throws the exception of the error code that the client gets.
@@ -28,7 +28,7 @@ final class HeartbeatValidator {
 
     private HeartbeatValidator() {}
 
-    /** @param assignors the names of those that the coordinator has */
+    /** @param assignors the names of the coordinator's assignors */
     static void validate(ConsumerGroupHeartbeatRequestData request, short version, List<String> assignors) {
         int epoch = request.memberEpoch();
         // In version 0 the coordinator chooses the id of a new member, and knows a static one by its instance id.

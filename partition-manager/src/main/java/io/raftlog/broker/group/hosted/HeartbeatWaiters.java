@@ -7,32 +7,32 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Members that wait to be told that their next heartbeat would change their assignment. This only saves time: a member
- * that is not told learns it with its next regular heartbeat.
+ * The long polls of members that wait for a change of their assignment. They only reduce latency: a member that is not
+ * woken learns of the change with its next regular heartbeat.
  *
  * <p>Thread-safe.
  */
 final class HeartbeatWaiters {
     private final Map<MemberKey, CompletableFuture<Boolean>> waiting = new ConcurrentHashMap<>();
 
-    /** Completes with true when there is a change, with false if the member waits again or the coordinator ends. */
+    /** Completes with true when result is a change, with false if the member waits again or the coordinator ends. */
     CompletableFuture<Boolean> await(MemberKey member) {
-        var news = new CompletableFuture<Boolean>();
-        CompletableFuture<Boolean> before = waiting.put(member, news);
-        if (before != null) {
-            before.complete(false);
+        var changed = new CompletableFuture<Boolean>();
+        CompletableFuture<Boolean> previous = waiting.put(member, changed);
+        if (previous != null) {
+            previous.complete(false);
         }
-        news.whenComplete((there, failure) -> waiting.remove(member, news));
-        return news;
+        changed.whenComplete((result, failure) -> waiting.remove(member, changed));
+        return changed;
     }
 
     /** Returns whether the member was waiting. */
-    boolean tell(MemberKey member) {
-        CompletableFuture<Boolean> news = waiting.get(member);
-        return news != null && news.complete(true);
+    boolean wake(MemberKey member) {
+        CompletableFuture<Boolean> changed = waiting.get(member);
+        return changed != null && changed.complete(true);
     }
 
     void close() {
-        List.copyOf(waiting.values()).forEach(news -> news.complete(false));
+        List.copyOf(waiting.values()).forEach(changed -> changed.complete(false));
     }
 }

@@ -1,35 +1,35 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.broker.group.ConsumerGroupInfo.Description;
-import io.raftlog.broker.group.ConsumerGroupInfo.Listed;
-import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
+import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.group.GroupCoordinator;
-import io.raftlog.broker.group.GroupHeartbeats.Heartbeat;
-import io.raftlog.broker.group.GroupHeartbeats.HeartbeatReply;
-import io.raftlog.broker.group.GroupHeartbeats.MemberEpoch;
-import io.raftlog.broker.group.GroupHeartbeats.Origin;
-import io.raftlog.broker.group.GroupOffsets.AllOffsets;
+import io.raftlog.broker.group.GroupOffsets;
 import io.raftlog.broker.group.GroupOffsets.Commit;
-import io.raftlog.broker.group.GroupOffsets.Committed;
+import io.raftlog.broker.group.GroupOffsets.MemberEpoch;
+import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.GroupOffsets.PastReset;
-import io.raftlog.broker.group.GroupOffsets.Reset;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.GroupLog;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataLeadership;
 import io.raftlog.model.PartitionId;
-import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.GroupHeartbeatRequest;
+import io.raftlog.protocol.v1.GroupHeartbeatResponse;
+import io.raftlog.protocol.v1.GroupInfo;
+import io.raftlog.protocol.v1.ListedGroup;
+import io.raftlog.protocol.v1.Rebalance;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -37,15 +37,13 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.apache.kafka.common.errors.GroupMaxSizeReachedException;
-import org.apache.kafka.common.errors.NotCoordinatorException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
@@ -54,95 +52,102 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers requests to the coordinator of consumer groups on a node. There is one while the node leads the metadata group,
- * see {@link CoordinatorLifecycle}.
+ * A node's group coordinator. It serves requests while the node leads the metadata group; see {@link
+ * CoordinatorLifecycle}.
  *
  * <p>Thread-safe.
  */
 public final class HostedGroups implements GroupCoordinator, MetadataLeadership, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostedGroups.class);
-    private static final int MOST_PENDING = 20_000;
+    private static final int MAX_IN_FLIGHT = 20_000;
 
     private final GroupSettings settings;
     private final LatestMetadata images;
-    private final CoordinatorLifecycle coordinator;
-    private final Executor answers;
-    private final Runnable closing;
-    private final AtomicInteger pending = new AtomicInteger();
+    private final CoordinatorLifecycle lifecycle;
+    private final Executor callbacks;
+    private final Runnable onClose;
+    private final AtomicInteger inFlight = new AtomicInteger();
 
     HostedGroups(
             GroupSettings settings,
             LatestMetadata images,
-            Supplier<CoordinatorThreads> environments,
-            Executor lifecycle,
+            Supplier<CoordinatorThreads> threads,
+            Executor lifecycleExecutor,
             RequestTimer timer,
-            Executor answers,
-            Runnable closing) {
+            Executor callbacks,
+            Runnable onClose) {
         this.settings = settings;
         this.images = images;
-        this.coordinator = new CoordinatorLifecycle(settings, images, environments, lifecycle, timer);
-        this.answers = answers;
-        this.closing = closing;
+        this.lifecycle = new CoordinatorLifecycle(settings, images, threads, lifecycleExecutor, timer);
+        this.callbacks = callbacks;
+        this.onClose = onClose;
     }
 
     /**
      * @param clock for the expiry of unused groups
-     * @param answers runs the callbacks of answers
+     * @param callbacks completes the futures of {@link GroupCoordinator}
      */
     public static HostedGroups create(
-            GroupSettings settings, LatestMetadata images, InstantSource clock, RequestTimer timer, Executor answers) {
+            GroupSettings settings,
+            LatestMetadata images,
+            InstantSource clock,
+            RequestTimer timer,
+            Executor callbacks) {
         ExecutorService lifecycle = Executors.newSingleThreadExecutor(DaemonThreads.named("raftlog-groups-lifecycle"));
-        // Its first use registers a shutdown hook, which fails if a node becomes coordinator while it stops.
+        // The registry's first use adds a shutdown hook, which fails if a node becomes coordinator while it stops.
         lifecycle.execute(KafkaYammerMetrics::defaultRegistry);
         return new HostedGroups(
-                settings, images, () -> CoordinatorThreads.real(clock), lifecycle, timer, answers, lifecycle::shutdown);
+                settings,
+                images,
+                () -> CoordinatorThreads.real(clock),
+                lifecycle,
+                timer,
+                callbacks,
+                lifecycle::shutdown);
     }
 
     @Override
     public void began(GroupLog groups) {
-        coordinator.began(groups);
+        lifecycle.began(groups);
     }
 
     @Override
     public void ended() {
-        coordinator.ended();
+        lifecycle.ended();
     }
 
     GroupSettings settings() {
         return settings;
     }
 
-    /** What an operator should know about the coordinator. */
+    /** Reports a coordinator that cannot start. */
     public List<StatusNotice> notices() {
-        return coordinator.notices();
+        return lifecycle.notices();
     }
 
     @Override
-    public CompletableFuture<Answer<HeartbeatReply>> heartbeat(Heartbeat heartbeat) {
-        AtomicBoolean changed = new AtomicBoolean();
-        AtomicInteger sessionTimeoutMs = new AtomicInteger();
-        return write(
-                heartbeat.groupId(),
-                "heartbeat",
-                operations -> {
-                    var result = operations.heartbeat(heartbeat);
-                    sessionTimeoutMs.set(operations.overrides().sdkSessionTimeoutMs(heartbeat.groupId()));
-                    changed.set(!result.records().isEmpty() || operations.unsettled(heartbeat.groupId()));
+    public CompletableFuture<GroupHeartbeatResponse> heartbeat(
+            GroupHeartbeatRequest request, InetAddress clientAddress) {
+        String groupId = request.getGroupId();
+        var changed = new AtomicBoolean();
+        return write(groupId, "heartbeat", operations -> {
+                    var result = operations.heartbeat(request, clientAddress);
+                    changed.set(!result.records().isEmpty() || operations.unsettled(groupId));
                     return result;
-                },
-                answer -> {
+                })
+                .thenApply(response -> {
                     if (changed.get()) {
-                        settle(heartbeat.groupId());
+                        settle(groupId);
                     }
-                    return KafkaMessages.reply(answer, sessionTimeoutMs.get());
+                    return response;
                 });
     }
 
-    /** This note is only for displays. If it fails, the next heartbeat writes it. */
+    /** Records the end of a rebalance in the history. If that fails, the next heartbeat retries it. */
     void settle(String groupId) {
-        CoordinatorEpoch now = coordinator.epoch();
-        if (now != null) {
-            now.write("settle", operations -> operations.settle(groupId)).exceptionally(failure -> {
+        CoordinatorEpoch epoch = lifecycle.epoch();
+        if (epoch != null) {
+            epoch.write("settle", operations -> operations.settle(groupId)).exceptionally(failure -> {
                 LOG.debug("cannot record that group {} has settled: {}", groupId, failure.toString());
                 return null;
             });
@@ -150,232 +155,169 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     }
 
     @Override
-    public CompletableFuture<Answer<Boolean>> news(String groupId, UUID memberId, Duration longest) {
+    public CompletableFuture<Boolean> awaitAssignmentChange(String groupId, UUID memberId, Duration timeout) {
         var member = new MemberKey(groupId, memberId.toString());
-        // A waiting member does not count as a pending request: each member waits at most once.
-        return read(groupId, "news", (operations, end) -> operations.news(member))
-                .thenCompose(answer -> answer instanceof Answer.Given<CompletableFuture<Boolean>> waiting
-                        ? waiting.value()
-                                .completeOnTimeout(false, longest.toMillis(), TimeUnit.MILLISECONDS)
-                                .thenApplyAsync(Answer::of, answers)
-                        : CompletableFuture.completedFuture(
-                                ((Answer.Refused<CompletableFuture<Boolean>>) answer).as()));
+        // The wait does not count as a request in flight: each member has at most one.
+        return read(groupId, "await-assignment", (operations, end) -> operations.awaitAssignmentChange(member))
+                .thenCompose(changed -> changed.completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS)
+                        .thenApplyAsync(Function.identity(), callbacks));
     }
 
     @Override
-    public CompletableFuture<Answer<Committed>> commit(Commit commit) {
-        return commit.transaction()
-                .map(producer -> run(
-                        commit.groupId(),
-                        // Not known; and nothing counts before the transaction is committed.
-                        () -> true,
-                        now -> now.write(
-                                "commit-in-transaction",
-                                producer,
-                                operations -> operations.commitInTransaction(commit, producer)),
-                        Function.<Committed>identity()))
-                .orElseGet(() -> write(
-                        commit.groupId(), "commit", operations -> operations.commit(commit), Function.identity()));
-    }
-
-    @Override
-    public CompletableFuture<Answer<AllOffsets>> offsets(String groupId, Optional<MemberEpoch> member) {
-        return confirmed(() -> read(groupId, "offsets", (operations, end) -> operations.offsets(groupId, member, end)));
-    }
-
-    @Override
-    public CompletableFuture<Answer<AllOffsets>> stableOffsets(
-            String groupId, Optional<MemberEpoch> member, Collection<PartitionId> partitions) {
-        // As a write: a read would not see offsets that are on their way to a majority.
-        return confirmed(() -> write(
-                groupId,
-                "stable-offsets",
-                operations -> new CoordinatorResult<>(List.of(), operations.stableOffsets(groupId, member, partitions)),
-                Function.identity()));
-    }
-
-    private <T> CompletableFuture<Answer<T>> confirmed(Supplier<CompletableFuture<Answer<T>>> question) {
-        CoordinatorEpoch now = coordinator.epoch();
-        if (now == null) {
-            return CompletableFuture.completedFuture(Answer.refused(notHere()));
+    public CompletableFuture<Map<PartitionId, Refusal>> commit(Commit commit) {
+        if (commit.transaction().isEmpty()) {
+            return write(commit.groupId(), "commit", operations -> operations.commit(commit));
         }
-        // Another coordinator may have accepted commits since, without this node knowing that it no longer leads.
-        return now.confirmed()
-                .handle((confirmed, failure) -> failure == null)
-                .thenCompose(leads -> leads
-                        ? question.get()
-                        : CompletableFuture.completedFuture(Answer.refused(
-                                ErrorCode.NOT_COORDINATOR,
-                                "this node could not confirm that it still coordinates consumer groups",
-                                "")));
+        TransactionalProducer producer = commit.transaction().get();
+        var submitted = new AtomicBoolean();
+        return translate(commit.groupId(), submitted::get, submit(epoch -> {
+            submitted.set(true);
+            return epoch.write(
+                    "commit-in-transaction", producer, operations -> operations.commitInTransaction(commit, producer));
+        }));
     }
 
     @Override
-    public CompletableFuture<Answer<List<Listed>>> list() {
-        return read("", "list", (operations, end) -> operations.views().list(end));
+    public CompletableFuture<GroupOffsets> offsets(String groupId, Optional<MemberEpoch> member) {
+        return translate(groupId, () -> false, confirmLeadership())
+                .thenCompose(confirmed ->
+                        read(groupId, "offsets", (operations, end) -> operations.offsets(groupId, member, end)));
     }
 
     @Override
-    public CompletableFuture<Answer<Description>> describe(String groupId) {
-        return read(groupId, "describe", (operations, end) -> {
-            ConsumerGroupInfoReader.Seen seen = operations.views().describe(groupId, end);
-            return new Description(
-                    groupId,
-                    seen.state(),
-                    seen.epoch(),
-                    seen.assignor(),
-                    seen.members(),
-                    operations.overrides().sdkHeartbeatIntervalMs(groupId),
-                    operations.overrides().sdkSessionTimeoutMs(groupId));
-        });
+    public CompletableFuture<GroupOffsets> stableOffsets(
+            String groupId, Optional<MemberEpoch> member, Collection<PartitionId> partitions) {
+        // This is a write without records, because a read would not see offsets that are still being replicated.
+        return translate(groupId, () -> false, confirmLeadership())
+                .thenCompose(confirmed -> write(
+                        groupId,
+                        "stable-offsets",
+                        operations -> new CoordinatorResult<>(
+                                List.of(), operations.stableOffsets(groupId, member, partitions))));
     }
 
     @Override
-    public CompletableFuture<Answer<List<Rebalance>>> history(String groupId) {
+    public CompletableFuture<List<ListedGroup>> list() {
+        return read("", "list", (operations, end) -> operations.describer().list(end));
+    }
+
+    @Override
+    public CompletableFuture<GroupInfo> describe(String groupId) {
+        return read(groupId, "describe", (operations, end) -> operations.describe(groupId, end));
+    }
+
+    @Override
+    public CompletableFuture<List<Rebalance>> history(String groupId) {
         return read(groupId, "history", (operations, end) -> operations.history(groupId, end));
     }
 
     @Override
-    public CompletableFuture<Answer<Committed>> reset(Reset reset) {
-        return write(reset.groupId(), "reset", operations -> operations.reset(reset), Function.identity());
+    public CompletableFuture<Map<PartitionId, Refusal>> reset(String groupId, List<Offset> offsets) {
+        return write(groupId, "reset", operations -> operations.reset(groupId, offsets));
     }
 
     @Override
-    public CompletableFuture<Answer<PastReset>> lastReset(String groupId) {
+    public CompletableFuture<PastReset> lastReset(String groupId) {
         return read(groupId, "last-reset", (operations, end) -> operations.lastReset(groupId));
     }
 
     @Override
-    public CompletableFuture<Answer<Committed>> undo(String groupId, PastReset reset) {
-        return write(groupId, "undo", operations -> operations.undo(groupId, reset, ownOrigin()), Function.identity());
+    public CompletableFuture<Map<PartitionId, Refusal>> undo(String groupId, PastReset reset) {
+        return write(groupId, "undo", operations -> operations.undo(groupId, reset));
     }
 
     @Override
-    public CompletableFuture<Answer<String>> delete(String groupId) {
-        return write(groupId, "delete", operations -> operations.delete(groupId, ownOrigin()), Function.identity());
+    public CompletableFuture<Void> delete(String groupId) {
+        return write(groupId, "delete", operations -> operations.delete(groupId));
     }
 
-    /** Calls the library with Kafka's own messages. Fails with Kafka's exceptions. */
-    <T> CompletableFuture<T> ask(
-            String name, Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
-        return ask(now -> now.write(name, operation));
+    /** The epoch in which this node coordinates groups and transactions. Throws {@link RequestException} if it does not. */
+    public long epoch() {
+        CoordinatorEpoch epoch = lifecycle.epoch();
+        if (epoch == null) {
+            throw translate("", false, notCoordinator());
+        }
+        return epoch.number();
     }
 
-    /** Completes once this node has confirmed that it still coordinates groups. */
+    /** Commits or aborts the offsets of a producer's transaction. Fails unless this node is the coordinator. */
+    public CompletableFuture<Void> endTransaction(long producerId, short producerEpoch, boolean committed) {
+        return submit(epoch -> epoch.endTransaction(producerId, producerEpoch, committed));
+    }
+
+    /**
+     * Completes once a majority has confirmed that this node is still the coordinator. Offsets are read only after that:
+     * a successor may have accepted commits without this node knowing.
+     */
     CompletableFuture<Void> confirmLeadership() {
-        return ask(now -> now.confirmed().exceptionally(failure -> {
+        return submit(epoch -> epoch.confirmLeadership().exceptionally(failure -> {
             throw Errors.NOT_COORDINATOR.exception();
         }));
     }
 
-    /** The epoch in which this node coordinates groups and transactions; refused while it does not. */
-    public Answer<Long> epoch() {
-        CoordinatorEpoch now = coordinator.epoch();
-        return now == null ? Answer.refused(notHere()) : Answer.of(now.number());
-    }
-
-    /** Settles the offsets that a producer committed in a transaction. Fails unless this node coordinates groups. */
-    public CompletableFuture<Void> endTransaction(long producerId, short producerEpoch, boolean committed) {
-        return ask(now -> now.end(producerId, producerEpoch, committed));
-    }
-
-    <T> CompletableFuture<T> ask(Function<CoordinatorEpoch, CompletableFuture<T>> work) {
-        CoordinatorEpoch now = coordinator.epoch();
-        if (now == null) {
-            Errors error = coordinator.isLeading() ? Errors.COORDINATOR_LOAD_IN_PROGRESS : Errors.NOT_COORDINATOR;
-            return CompletableFuture.failedFuture(error.exception());
+    /** Runs a task on the current epoch. Fails with Kafka's exceptions. */
+    <T> CompletableFuture<T> submit(Function<CoordinatorEpoch, CompletableFuture<T>> task) {
+        CoordinatorEpoch epoch = lifecycle.epoch();
+        if (epoch == null) {
+            return CompletableFuture.failedFuture(notCoordinator());
         }
-        if (pending.incrementAndGet() > MOST_PENDING) {
-            pending.decrementAndGet();
+        if (inFlight.incrementAndGet() > MAX_IN_FLIGHT) {
+            inFlight.decrementAndGet();
             return CompletableFuture.failedFuture(Errors.COORDINATOR_NOT_AVAILABLE.exception());
         }
-        CompletableFuture<T> done;
+        CompletableFuture<T> result;
         try {
-            // A client that has changed a topic or a setting finds the change in effect.
-            now.update(images.latest());
-            done = work.apply(now);
-        } catch (RejectedExecutionException | NotCoordinatorException closed) {
-            done = CompletableFuture.failedFuture(Errors.NOT_COORDINATOR.exception());
-        }
-        return done.whenComplete((result, failure) -> pending.decrementAndGet());
-    }
-
-    private static Origin ownOrigin() {
-        return new Origin("raftlog", InetAddress.getLoopbackAddress());
-    }
-
-    private <T, R> CompletableFuture<Answer<R>> write(
-            String groupId,
-            String name,
-            Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation,
-            Function<T, R> answer) {
-        AtomicBoolean begun = new AtomicBoolean();
-        return run(
-                groupId,
-                begun::get,
-                now -> now.write(name, operations -> {
-                    var result = operation.apply(operations);
-                    begun.set(!result.records().isEmpty());
-                    return result;
-                }),
-                answer);
-    }
-
-    private <R> CompletableFuture<Answer<R>> read(
-            String groupId, String name, BiFunction<GroupOperations, Long, R> operation) {
-        return run(groupId, () -> false, now -> now.read(name, operation), Function.identity());
-    }
-
-    private <T, R> CompletableFuture<Answer<R>> run(
-            String groupId,
-            Supplier<Boolean> begun,
-            Function<CoordinatorEpoch, CompletableFuture<T>> work,
-            Function<T, R> answer) {
-        CoordinatorEpoch now = coordinator.epoch();
-        if (now == null) {
-            return CompletableFuture.completedFuture(Answer.refused(notHere()));
-        }
-        if (pending.incrementAndGet() > MOST_PENDING) {
-            pending.decrementAndGet();
-            return CompletableFuture.completedFuture(Answer.refused(
-                    ErrorCode.BUSY,
-                    MOST_PENDING + " requests wait for the coordinator of consumer groups",
-                    "try again shortly"));
-        }
-        CompletableFuture<T> done;
-        try {
-            done = work.apply(now);
+            // A client must see its own changes to topics and settings.
+            epoch.update(images.latest());
+            result = task.apply(epoch);
         } catch (RuntimeException e) {
-            done = CompletableFuture.failedFuture(e);
+            result = CompletableFuture.failedFuture(e);
         }
-        return done.whenComplete((result, failure) -> pending.decrementAndGet())
-                .handleAsync(
-                        (result, failure) -> failure == null
-                                ? Answer.of(answer.apply(result))
-                                : Answer.refused(refusal(groupId, failure, begun.get())),
-                        answers);
+        return result.whenComplete((response, failure) -> inFlight.decrementAndGet());
     }
 
-    private Refusal refusal(String groupId, Throwable failure, boolean begun) {
-        Throwable cause = Futures.cause(failure);
-        if (cause instanceof GroupRefusedException refused) {
-            return refused.refusal();
-        }
-        if (cause instanceof GroupMaxSizeReachedException) {
-            return settings.limits().noMoreMembers(groupId);
-        }
-        return CoordinatorRefusals.of(groupId, cause, begun).orElseThrow(() -> new CompletionException(cause));
+    private RuntimeException notCoordinator() {
+        return (lifecycle.isLeading() ? Errors.COORDINATOR_LOAD_IN_PROGRESS : Errors.NOT_COORDINATOR).exception();
     }
 
-    private Refusal notHere() {
-        return coordinator.isLeading()
-                ? Refusal.of(ErrorCode.COORDINATOR_LOADING, "this node is loading the state of consumer groups")
-                : Refusal.of(ErrorCode.NOT_COORDINATOR, "this node does not coordinate consumer groups");
+    private <T> CompletableFuture<T> write(
+            String groupId, String name, Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
+        var applied = new AtomicBoolean();
+        return translate(
+                groupId,
+                applied::get,
+                submit(epoch -> epoch.write(name, operations -> {
+                    var result = operation.apply(operations);
+                    applied.set(!result.records().isEmpty());
+                    return result;
+                })));
+    }
+
+    private <T> CompletableFuture<T> read(String groupId, String name, BiFunction<GroupOperations, Long, T> operation) {
+        return translate(groupId, () -> false, submit(epoch -> epoch.read(name, operation)));
+    }
+
+    /** Leaves the coordinator's thread, and replaces Kafka's exceptions with {@link RequestException}. */
+    private <T> CompletableFuture<T> translate(String groupId, BooleanSupplier applied, CompletableFuture<T> result) {
+        return result.handleAsync(
+                (response, failure) -> {
+                    if (failure != null) {
+                        throw translate(groupId, applied.getAsBoolean(), Futures.cause(failure));
+                    }
+                    return response;
+                },
+                callbacks);
+    }
+
+    private RuntimeException translate(String groupId, boolean applied, Throwable cause) {
+        return CoordinatorRefusals.of(cause, groupId, applied, settings.limits())
+                .<RuntimeException>map(RequestException::new)
+                .orElseGet(() -> new CompletionException(cause));
     }
 
     @Override
     public void close() {
         ended();
-        closing.run();
+        onClose.run();
     }
 }

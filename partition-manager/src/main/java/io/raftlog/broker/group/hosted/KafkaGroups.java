@@ -1,12 +1,12 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.broker.group.ConsumerGroupInfo.Cause;
 import io.raftlog.broker.group.hosted.RebalanceHistory.Trigger;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.protocol.v1.RebalanceCause;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,8 +22,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -88,15 +88,15 @@ import org.slf4j.LoggerFactory;
  * Groups for Kafka clients, with Kafka's own messages. It takes the place of the library's {@code
  * GroupCoordinatorService}, and makes that service's checks before a request reaches the shard (decision 015).
  *
- * <p>Kafka clients and raftlog clients can be members of the same group. Kafka's rules apply to Kafka clients: a commit may
- * go back, or beyond the end. Refusals are in the response; no future fails.
+ * <p>Kafka clients and raftlog clients can be members of the same group. Kafka's rules apply to Kafka clients: they may
+ * commit a lower offset, or one beyond the end. Errors are in the response; no future fails.
  *
  * <p>Thread-safe.
  */
 public final class KafkaGroups {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaGroups.class);
     /** The first version of TxnOffsetCommit that knows TRANSACTION_ABORTABLE (KIP-890). */
-    private static final short KNOWS_ABORTABLE = 4;
+    private static final short FIRST_VERSION_WITH_ABORTABLE = 4;
 
     private final HostedGroups groups;
     private final LatestMetadata images;
@@ -106,7 +106,7 @@ public final class KafkaGroups {
     public KafkaGroups(HostedGroups groups, LatestMetadata images) {
         this.groups = groups;
         this.images = images;
-        this.config = new GroupCoordinatorConfig(groups.settings().library());
+        this.config = new GroupCoordinatorConfig(groups.settings().coordinatorConfig());
         this.assignors = config.consumerGroupAssignors().stream()
                 .map(PartitionAssignor::name)
                 .toList();
@@ -123,7 +123,7 @@ public final class KafkaGroups {
                         "join",
                         request.groupId(),
                         true,
-                        new Trigger(Cause.MEMBER_JOINED, request.memberId()),
+                        new Trigger(RebalanceCause.REBALANCE_CAUSE_MEMBER_JOINED, request.memberId()),
                         library -> library.classicGroupJoin(context, request, joined))
                 .exceptionally(failure -> {
                     joined.complete(new JoinGroupResponseData()
@@ -173,14 +173,14 @@ public final class KafkaGroups {
         return write(
                         "leave",
                         request.groupId(),
-                        new Trigger(Cause.MEMBER_LEFT, ""),
+                        new Trigger(RebalanceCause.REBALANCE_CAUSE_MEMBER_LEFT, ""),
                         library -> library.classicGroupLeave(context, request))
                 .exceptionally(failure -> {
                     Errors error = error(failure);
                     if (error != Errors.UNKNOWN_MEMBER_ID) {
                         return new LeaveGroupResponseData().setErrorCode(error.code());
                     }
-                    // The group is unknown. Clients look for this error at each member.
+                    // The group is unknown. Clients expect this error in the entry of each member.
                     return new LeaveGroupResponseData()
                             .setMembers(request.members().stream()
                                     .map(member -> new MemberResponse()
@@ -229,14 +229,18 @@ public final class KafkaGroups {
             String groupId, String memberId, int memberEpoch, Runnable validation, ShardWrite<T> heartbeat) {
         try {
             validation.run();
-        } catch (ApiException invalid) {
+        } catch (KafkaException invalid) {
             return CompletableFuture.failedFuture(invalid);
         }
         boolean joins = memberEpoch == 0;
-        Cause cause = joins ? Cause.MEMBER_JOINED : memberEpoch < 0 ? Cause.MEMBER_LEFT : Cause.SUBSCRIPTION_CHANGED;
+        RebalanceCause cause = joins
+                ? RebalanceCause.REBALANCE_CAUSE_MEMBER_JOINED
+                : memberEpoch < 0
+                        ? RebalanceCause.REBALANCE_CAUSE_MEMBER_LEFT
+                        : RebalanceCause.REBALANCE_CAUSE_SUBSCRIPTION_CHANGED;
         var changed = new AtomicBoolean();
-        return groups.ask("member-heartbeat", operations -> {
-                    var result = operations.inKafkasWords(groupId, joins, new Trigger(cause, memberId), heartbeat);
+        return submit("member-heartbeat", operations -> {
+                    var result = operations.applyKafkaRequest(groupId, joins, new Trigger(cause, memberId), heartbeat);
                     changed.set(!result.records().isEmpty());
                     return result;
                 })
@@ -253,16 +257,16 @@ public final class KafkaGroups {
         boolean byId = OffsetCommitResponse.useTopicIds(context.apiVersion());
         OffsetCommitResponse.Builder response = OffsetCommitResponse.newBuilder(byId);
         List<OffsetCommitRequestTopic> topics = new ArrayList<>();
-        for (OffsetCommitRequestTopic asked : request.topics()) {
-            Optional<RegisteredTopic> topic = topic(asked.name(), asked.topicId());
+        for (OffsetCommitRequestTopic requested : request.topics()) {
+            Optional<RegisteredTopic> topic = topic(requested.name(), requested.topicId());
             Errors error = byId && topic.isEmpty() ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION;
             var partitions = existing(
                     topic,
-                    asked.partitions(),
+                    requested.partitions(),
                     OffsetCommitRequestPartition::partitionIndex,
-                    unknown ->
-                            response.addPartitions(asked.topicId(), asked.name(), unknown, Function.identity(), error));
-            // Without the id, an offset of a deleted topic would count for the next one of its name.
+                    unknown -> response.addPartitions(
+                            requested.topicId(), requested.name(), unknown, Function.identity(), error));
+            // Without the id, an offset of a deleted topic would apply to the next topic of that name.
             topic.filter(found -> !partitions.isEmpty())
                     .ifPresent(found -> topics.add(new OffsetCommitRequestTopic()
                             .setName(found.name())
@@ -275,9 +279,9 @@ public final class KafkaGroups {
         // With a retention of its own (versions 2 to 4), the library would store an offset without the topic's id.
         OffsetCommitRequestData known =
                 request.duplicate().setTopics(topics).setRetentionTimeMs(OffsetCommitRequest.DEFAULT_RETENTION_TIME);
-        return groups.ask(
+        return submit(
                         "commit",
-                        operations -> operations.inKafkasWords(known.groupId(), true, Trigger.TOPICS, library -> {
+                        operations -> operations.applyKafkaRequest(known.groupId(), true, Trigger.TOPICS, library -> {
                             topics.forEach(this::requireNotDeleted);
                             return library.commitOffset(context, known);
                         }))
@@ -292,15 +296,10 @@ public final class KafkaGroups {
         }
     }
 
-    /** See {@link HostedGroups#epoch}. */
-    public Answer<Long> epoch() {
-        return groups.epoch();
-    }
-
     /**
-     * Commits offsets in a producer's transaction: they count once it is committed.
+     * Commits offsets in a producer's transaction: they take effect when it commits.
      *
-     * @param verification whether the transaction includes them; not called if the request has no valid offset
+     * @param verification checks that the transaction includes the offsets; not called if the request has no valid offset
      */
     public CompletableFuture<TxnOffsetCommitResponseData> commitInTransaction(
             RequestContext context,
@@ -309,19 +308,19 @@ public final class KafkaGroups {
         var response = new TxnOffsetCommitResponse.Builder();
         TxnOffsetCommitRequestData known = request.duplicate().setTopics(new ArrayList<>());
         Map<String, UUID> topicIds = new HashMap<>();
-        for (TxnOffsetCommitRequestTopic asked : request.topics()) {
-            Optional<RegisteredTopic> topic = images.latest().topic(asked.name());
+        for (TxnOffsetCommitRequestTopic requested : request.topics()) {
+            Optional<RegisteredTopic> topic = images.latest().topic(requested.name());
             topic.ifPresent(found -> topicIds.put(found.name(), found.id()));
             var partitions = existing(
                     topic,
-                    asked.partitions(),
+                    requested.partitions(),
                     TxnOffsetCommitRequestPartition::partitionIndex,
                     unknown -> response.addPartitions(
-                            asked.name(), unknown, Function.identity(), Errors.UNKNOWN_TOPIC_OR_PARTITION));
+                            requested.name(), unknown, Function.identity(), Errors.UNKNOWN_TOPIC_OR_PARTITION));
             if (!partitions.isEmpty()) {
                 known.topics()
                         .add(new TxnOffsetCommitRequestTopic()
-                                .setName(asked.name())
+                                .setName(requested.name())
                                 .setPartitions(partitions));
             }
         }
@@ -336,7 +335,7 @@ public final class KafkaGroups {
                                 .get()
                                 .thenCompose(error -> error != Errors.NONE
                                         ? CompletableFuture.completedFuture(refused(context, known, error))
-                                        : groups.ask(now -> now.write(
+                                        : groups.submit(epoch -> epoch.write(
                                                 "commit-in-transaction",
                                                 producer,
                                                 operations ->
@@ -347,11 +346,11 @@ public final class KafkaGroups {
 
     /**
      * A transaction may end before the verification, or between it and the write. INVALID_TXN_STATE is fatal for a producer,
-     * so in both cases it is told to abort, if its version knows that error.
+     * so in both cases it gets TRANSACTION_ABORTABLE if its version supports that.
      */
     private static TxnOffsetCommitResponseData refused(
             RequestContext context, TxnOffsetCommitRequestData request, Errors error) {
-        boolean abortable = error == Errors.INVALID_TXN_STATE && context.apiVersion() >= KNOWS_ABORTABLE;
+        boolean abortable = error == Errors.INVALID_TXN_STATE && context.apiVersion() >= FIRST_VERSION_WITH_ABORTABLE;
         return TxnOffsetCommitRequest.getErrorResponse(request, abortable ? Errors.TRANSACTION_ABORTABLE : error);
     }
 
@@ -362,28 +361,29 @@ public final class KafkaGroups {
         List<OffsetFetchResponseTopics> unknown = new ArrayList<>();
         if (request.topics() != null) {
             known.setTopics(new ArrayList<>());
-            for (OffsetFetchRequestTopics asked : request.topics()) {
-                Optional<RegisteredTopic> topic = topic(asked.name(), asked.topicId());
+            for (OffsetFetchRequestTopics requested : request.topics()) {
+                Optional<RegisteredTopic> topic = topic(requested.name(), requested.topicId());
                 if (topic.isEmpty() && OffsetFetchRequest.useTopicIds(context.apiVersion())) {
-                    unknown.add(unknownTopicId(asked));
+                    unknown.add(unknownTopicId(requested));
                 } else {
                     // With the zero id the library would return the offsets of a deleted topic of this name.
                     known.topics()
-                            .add(asked.duplicate()
-                                    .setName(topic.map(RegisteredTopic::name).orElse(asked.name()))
+                            .add(requested
+                                    .duplicate()
+                                    .setName(topic.map(RegisteredTopic::name).orElse(requested.name()))
                                     .setTopicId(topic.map(found -> TopicsImage.uuid(found.id()))
                                             .orElse(Uuid.ONE_UUID)));
                 }
             }
         }
-        // A coordinator that was replaced has old offsets, and may not have heard of it.
+
         return groups.confirmLeadership()
-                .thenCompose(leads -> offsets(known, stable))
+                .thenCompose(confirmed -> offsets(known, stable))
                 .thenApply(found -> found.setTopics(
                         Stream.concat(found.topics().stream(), unknown.stream()).toList()))
                 .exceptionally(failure -> {
                     Errors error = error(failure);
-                    // Old clients give up on the first of these errors here, and retry on the second.
+                    // Old clients treat COORDINATOR_NOT_AVAILABLE as fatal here, but retry after NOT_COORDINATOR.
                     return OffsetFetchResponse.groupError(
                             request,
                             error == Errors.COORDINATOR_NOT_AVAILABLE ? Errors.NOT_COORDINATOR : error,
@@ -394,7 +394,8 @@ public final class KafkaGroups {
     private CompletableFuture<OffsetFetchResponseGroup> offsets(OffsetFetchRequestGroup request, boolean stable) {
         return stable
                 ? read("offsets", operations -> operations.fetchOffsets(request, Long.MAX_VALUE))
-                : groups.ask(now -> now.read("offsets", (operations, end) -> operations.fetchOffsets(request, end)));
+                : groups.submit(
+                        epoch -> epoch.read("offsets", (operations, end) -> operations.fetchOffsets(request, end)));
     }
 
     private static OffsetFetchResponseTopics unknownTopicId(OffsetFetchRequestTopics topic) {
@@ -412,17 +413,17 @@ public final class KafkaGroups {
             RequestContext context, OffsetDeleteRequestData request) {
         var response = new OffsetDeleteResponse.Builder();
         var known = new OffsetDeleteRequestData().setGroupId(request.groupId());
-        for (OffsetDeleteRequestTopic asked : request.topics()) {
+        for (OffsetDeleteRequestTopic requested : request.topics()) {
             var partitions = existing(
-                    images.latest().topic(asked.name()),
-                    asked.partitions(),
+                    images.latest().topic(requested.name()),
+                    requested.partitions(),
                     OffsetDeleteRequestPartition::partitionIndex,
                     unknown -> response.addPartitions(
-                            asked.name(), unknown, Function.identity(), Errors.UNKNOWN_TOPIC_OR_PARTITION));
+                            requested.name(), unknown, Function.identity(), Errors.UNKNOWN_TOPIC_OR_PARTITION));
             if (!partitions.isEmpty()) {
                 known.topics()
                         .add(new OffsetDeleteRequestTopic()
-                                .setName(asked.name())
+                                .setName(requested.name())
                                 .setPartitions(partitions));
             }
         }
@@ -436,7 +437,7 @@ public final class KafkaGroups {
                         .setErrorCode(error(failure).code()));
     }
 
-    /** A node that is not the coordinator returns an empty list: clients ask all nodes and merge the answers. */
+    /** A node that is not the coordinator returns an empty list: clients query all nodes and merge the responses. */
     public CompletableFuture<ListGroupsResponseData> list(ListGroupsRequestData request) {
         return read(
                         "list",
@@ -488,7 +489,7 @@ public final class KafkaGroups {
     public CompletableFuture<DeleteGroupsResponseData> delete(RequestContext context, List<String> groupIds) {
         // The tombstones of a group cannot be replayed twice.
         List<String> distinct = groupIds.stream().distinct().toList();
-        return groups.ask("delete", operations -> operations.library().deleteGroups(context, distinct))
+        return submit("delete", operations -> operations.library().deleteGroups(context, distinct))
                 .exceptionally(failure -> DeleteGroupsRequest.getErrorResultCollection(distinct, error(failure)))
                 .thenApply(deleted -> new DeleteGroupsResponseData().setResults(deleted));
     }
@@ -500,7 +501,7 @@ public final class KafkaGroups {
     }
 
     /**
-     * The partitions that the topic has. The library would take any.
+     * Filters out partitions that the topic does not have, which the library would accept.
      *
      * @param unknown gets the indexes of the others, if there are any or the topic is unknown
      */
@@ -537,7 +538,7 @@ public final class KafkaGroups {
             String name, String groupId, boolean creates, Trigger trigger, ShardWrite<T> request) {
         return withGroupId(
                 groupId,
-                () -> groups.ask(name, operations -> operations.inKafkasWords(groupId, creates, trigger, request)));
+                () -> submit(name, operations -> operations.applyKafkaRequest(groupId, creates, trigger, request)));
     }
 
     private static <T> CompletableFuture<T> withGroupId(String groupId, Supplier<CompletableFuture<T>> operation) {
@@ -546,9 +547,14 @@ public final class KafkaGroups {
                 : operation.get();
     }
 
-    /** Reads the latest state, and answers once that state is on a majority. */
-    private <T> CompletableFuture<T> read(String name, Function<GroupOperations, T> question) {
-        return groups.ask(name, operations -> new CoordinatorResult<>(new ArrayList<>(), question.apply(operations)));
+    private <T> CompletableFuture<T> submit(
+            String name, Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
+        return groups.submit(epoch -> epoch.write(name, operation));
+    }
+
+    /** Reads the latest state, and completes once that state is on a majority. */
+    private <T> CompletableFuture<T> read(String name, Function<GroupOperations, T> query) {
+        return submit(name, operations -> new CoordinatorResult<>(new ArrayList<>(), query.apply(operations)));
     }
 
     static Errors error(Throwable failure) {
@@ -557,13 +563,13 @@ public final class KafkaGroups {
 
     private static ApiError apiError(Throwable failure) {
         Throwable cause = Futures.cause(failure);
-        if (cause instanceof GroupRefusedException refused) {
+        if (cause instanceof RequestException refused) {
             return new ApiError(
                     Errors.POLICY_VIOLATION,
                     refused.refusal().message() + "; " + refused.refusal().hint());
         }
         if (cause instanceof RejectedExecutionException) {
-            // The coordinator was closed meanwhile. The library has no error for it, and clients would give up.
+            // The coordinator was closed meanwhile. The library would report a fatal UNKNOWN_SERVER_ERROR.
             return new ApiError(Errors.NOT_COORDINATOR);
         }
         return CoordinatorOperationExceptionHelper.handleOperationException(

@@ -1,16 +1,16 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.broker.group.GroupHeartbeats.Heartbeat;
-import io.raftlog.broker.group.GroupHeartbeats.HeartbeatReply;
-import io.raftlog.broker.group.GroupHeartbeats.MemberEpoch;
-import io.raftlog.broker.group.GroupHeartbeats.Subscription;
+import io.raftlog.broker.group.Assignments;
+import io.raftlog.broker.group.GroupOffsets.MemberEpoch;
 import io.raftlog.broker.group.GroupOffsets.Offset;
+import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
+import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.GroupHeartbeatRequest;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -35,61 +36,46 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 
-/** Converts requests and answers between raftlog's types and the library's. */
+/** Converts between the SDK's requests and those that the library takes. */
 final class KafkaMessages {
     private KafkaMessages() {}
 
-    static ConsumerGroupHeartbeatRequestData of(Heartbeat heartbeat) {
-        return new ConsumerGroupHeartbeatRequestData()
-                .setGroupId(heartbeat.groupId())
-                .setMemberId(heartbeat.memberId().toString())
-                .setMemberEpoch(heartbeat.memberEpoch())
-                .setInstanceId(heartbeat.instanceId().isEmpty() ? null : heartbeat.instanceId())
-                .setRebalanceTimeoutMs(heartbeat.rebalanceTimeoutMs() > 0 ? heartbeat.rebalanceTimeoutMs() : -1)
-                .setSubscribedTopicNames(
-                        heartbeat.subscription().map(Subscription::topics).orElse(null))
-                .setSubscribedTopicRegex(
-                        heartbeat.subscription().map(Subscription::pattern).orElse(null))
-                .setTopicPartitions(
-                        heartbeat.owned().map(KafkaMessages::byTopic).orElse(null));
-    }
-
-    private static List<ConsumerGroupHeartbeatRequestData.TopicPartitions> byTopic(Collection<PartitionId> partitions) {
-        Map<Uuid, ConsumerGroupHeartbeatRequestData.TopicPartitions> topics = new LinkedHashMap<>();
-        for (PartitionId partition : partitions) {
-            topics.computeIfAbsent(
-                            TopicsImage.uuid(partition.topicId()),
-                            id -> new ConsumerGroupHeartbeatRequestData.TopicPartitions().setTopicId(id))
-                    .partitions()
-                    .add(partition.partition());
+    static ConsumerGroupHeartbeatRequestData heartbeat(GroupHeartbeatRequest request, MemberKey member) {
+        var data = new ConsumerGroupHeartbeatRequestData()
+                .setGroupId(member.groupId())
+                .setMemberId(member.memberId())
+                .setMemberEpoch(request.getMemberEpoch())
+                .setInstanceId(request.getInstanceId().isEmpty() ? null : request.getInstanceId())
+                .setRebalanceTimeoutMs(request.getRebalanceTimeoutMs() > 0 ? request.getRebalanceTimeoutMs() : -1);
+        if (request.hasSubscription()) {
+            data.setSubscribedTopicNames(List.copyOf(request.getSubscription().getTopicsList()))
+                    .setSubscribedTopicRegex(request.getSubscription().getPattern());
         }
-        return new ArrayList<>(topics.values());
-    }
-
-    static ConsumerGroupHeartbeatResponseData.Assignment assignment(Collection<PartitionId> partitions) {
-        Map<Uuid, ConsumerGroupHeartbeatResponseData.TopicPartitions> topics = new LinkedHashMap<>();
-        for (PartitionId partition : partitions) {
-            topics.computeIfAbsent(
-                            TopicsImage.uuid(partition.topicId()),
-                            id -> new ConsumerGroupHeartbeatResponseData.TopicPartitions().setTopicId(id))
-                    .partitions()
-                    .add(partition.partition());
+        if (request.hasOwned()) {
+            data.setTopicPartitions(Assignments.indexesByTopic(owned(request)).entrySet().stream()
+                    .map(topic -> new ConsumerGroupHeartbeatRequestData.TopicPartitions()
+                            .setTopicId(TopicsImage.uuid(topic.getKey()))
+                            .setPartitions(topic.getValue()))
+                    .toList());
         }
-        return new ConsumerGroupHeartbeatResponseData.Assignment().setTopicPartitions(new ArrayList<>(topics.values()));
+        return data;
     }
 
-    static HeartbeatReply reply(ConsumerGroupHeartbeatResponseData answer, int sessionTimeoutMs) {
-        Set<PartitionId> assigned = new HashSet<>();
-        if (answer.assignment() != null) {
-            answer.assignment()
+    static Set<PartitionId> owned(GroupHeartbeatRequest request) {
+        return request.getOwned().getPartitionsList().stream()
+                .map(Protos::partitionId)
+                .collect(Collectors.toSet());
+    }
+
+    /** The assignment in a response; empty if it is unchanged. */
+    static Optional<Set<PartitionId>> assignment(ConsumerGroupHeartbeatResponseData response) {
+        return Optional.ofNullable(response.assignment()).map(assignment -> {
+            Set<PartitionId> partitions = new HashSet<>();
+            assignment
                     .topicPartitions()
-                    .forEach(topic -> GroupIndex.add(topic.topicId(), topic.partitions(), assigned));
-        }
-        return new HeartbeatReply(
-                answer.memberEpoch(),
-                answer.heartbeatIntervalMs(),
-                sessionTimeoutMs,
-                answer.assignment() == null ? Optional.empty() : Optional.of(Set.copyOf(assigned)));
+                    .forEach(topic -> GroupIndex.add(topic.topicId(), topic.partitions(), partitions));
+            return partitions;
+        });
     }
 
     static OffsetCommitRequestData commit(String groupId, Optional<MemberEpoch> member, List<Offset> offsets) {
@@ -136,8 +122,8 @@ final class KafkaMessages {
     }
 
     /** The first refusal of the library, if there is one. */
-    static Optional<Refusal> refused(TxnOffsetCommitResponseData answer) {
-        return answer.topics().stream()
+    static Optional<Refusal> refused(TxnOffsetCommitResponseData response) {
+        return response.topics().stream()
                 .flatMap(topic -> topic.partitions().stream()
                         .filter(partition -> partition.errorCode() != Errors.NONE.code())
                         .map(partition -> refusal(topic.name(), partition.partitionIndex(), partition.errorCode())))
@@ -151,9 +137,9 @@ final class KafkaMessages {
                 topic + "/" + partition + ": " + error.message());
     }
 
-    /** Adds the offsets that raftlog refused before the library saw them. */
-    static void refused(OffsetCommitResponseData answer, Map<PartitionId, Refusal> refused) {
-        answer.topics()
+    /** Adds the library's refusals to {@code refused}. */
+    static void refused(OffsetCommitResponseData response, Map<PartitionId, Refusal> refused) {
+        response.topics()
                 .forEach(topic -> topic.partitions().forEach(partition -> {
                     if (partition.errorCode() != Errors.NONE.code()) {
                         refused.put(

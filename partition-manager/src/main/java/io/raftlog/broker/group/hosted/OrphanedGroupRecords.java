@@ -1,5 +1,6 @@
 package io.raftlog.broker.group.hosted;
 
+import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.v1.NoteKey;
 import io.raftlog.protocol.ByteStrings;
 import java.util.ArrayList;
@@ -8,7 +9,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.coordinator.common.runtime.CoordinatorMetadataImage;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.slf4j.Logger;
@@ -23,35 +23,35 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Confined to the coordinator's thread.
  */
-record OrphanedGroupRecords(GroupIndex index, Supplier<CoordinatorMetadataImage> image) {
+record OrphanedGroupRecords(GroupIndex index, Supplier<MetadataImage> image) {
     private static final Logger LOG = LoggerFactory.getLogger(OrphanedGroupRecords.class);
 
     /**
      * Writes tombstones for all of them.
      *
-     * @param pending keys of the offsets in open transactions, which get none yet. It would remove these offsets too, and
-     *     they may be of the next topic of that name
+     * @param pending the keys of offsets in open transactions. They are skipped, because a tombstone would also
+     *     delete the pending offset, which may belong to a later topic of the same name
      */
     CoordinatorResult<Void, CoordinatorRecord> clear(Set<ApiMessage> pending) {
-        Set<UUID> deleted = TopicsImage.deleted(image.get());
+        Set<UUID> deleted = image.get().deletedTopics();
         List<CoordinatorRecord> records = new ArrayList<>();
         index.offsetsOf(deleted).stream()
                 .filter(offset -> !pending.contains(offset))
                 .forEach(offset -> records.add(CoordinatorRecord.tombstone(offset)));
-        for (String groupId : index.noted()) {
-            boolean gone = !index.exists(groupId);
+        for (String groupId : index.groupsWithNotes()) {
+            boolean groupDeleted = !index.exists(groupId);
             for (NoteKey note : index.notes(groupId).keySet()) {
-                if ((gone && isKnown(note)) || isOf(note, deleted)) {
+                if ((groupDeleted && isKnown(note)) || isOf(note, deleted)) {
                     records.add(GroupNote.tombstone(note));
                 }
             }
         }
         if (!records.isEmpty()) {
             LOG.info(
-                    "deletes {} offsets and notes of deleted topics and groups from the log of consumer groups",
+                    "deleting {} offsets and notes of deleted topics and groups from the log of consumer groups",
                     records.size());
         }
-        // May be too much for one entry, so the batch is not atomic. What is not written is found again.
+        // Not atomic, because the records may exceed one entry. The next run finds those that were not written.
         return new CoordinatorResult<>(records, false);
     }
 

@@ -35,7 +35,7 @@ final class PendingRecords {
      */
     private record Pending(ByteBuffer wrapped, @Nullable ByteBuffer value, long order) {}
 
-    /** By producer id, and there by the record's key. */
+    /** By producer id, then by the key of the record. */
     private final Map<Long, Map<ByteBuffer, Pending>> open = new HashMap<>();
 
     private long nextOrder;
@@ -80,10 +80,10 @@ final class PendingRecords {
     }
 
     /**
-     * A record outside of transactions is later than those of its key that are pending: they will not replace it.
+     * Registers a non-transactional record. It supersedes the pending records of its key.
      *
-     * @return what the log needs besides, so that the next coordinator knows this too. A record stays there, and tells it
-     *     by its offset; a removed one leaves no trace
+     * @return the extra records that the next coordinator needs to know this. A value needs none, because its offset shows
+     *     the order. A tombstone leaves no trace in the log, so the pending records are deleted too
      */
     List<GroupRecord> replace(GroupRecord later) {
         List<GroupRecord> removed = new ArrayList<>();
@@ -117,7 +117,7 @@ final class PendingRecords {
     }
 
     /**
-     * Moves a record to its key. As in Kafka, the one that was written last counts, in whichever order their transactions
+     * Moves a record to its key. As in Kafka, the record that was written last wins, in whichever order their transactions
      * end. The next coordinator knows only the order in the log, so later records of the key are written again after it.
      */
     private List<GroupRecord> commit(ByteBuffer key, Pending pending) {

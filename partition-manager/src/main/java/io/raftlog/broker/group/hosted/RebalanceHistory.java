@@ -1,17 +1,18 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.broker.group.ConsumerGroupInfo.Cause;
-import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
 import io.raftlog.broker.group.hosted.GroupIndex.Member;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
 import io.raftlog.metadata.v1.NoteKey;
 import io.raftlog.metadata.v1.RebalanceNote;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.v1.Rebalance;
+import io.raftlog.protocol.v1.RebalanceCause;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -36,14 +37,19 @@ import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataValue;
  */
 final class RebalanceHistory {
     /** How many rebalances of a group are kept. */
-    static final int KEPT = 64;
+    static final int MAX_ENTRIES = 64;
 
-    private static final Set<String> CAUSES =
-            Stream.of(Cause.values()).map(Cause::name).collect(Collectors.toUnmodifiableSet());
+    /** A note stores the name of its cause without this prefix. */
+    private static final String CAUSE_PREFIX = "REBALANCE_CAUSE_";
+
+    /** By their stored names. */
+    private static final Map<String, RebalanceCause> CAUSES = Stream.of(RebalanceCause.values())
+            .filter(cause -> cause != RebalanceCause.UNRECOGNIZED && cause.getNumber() > 0)
+            .collect(Collectors.toUnmodifiableMap(RebalanceHistory::storedName, cause -> cause));
 
     /** The cause and member to record if an operation starts a rebalance. */
-    record Trigger(Cause cause, String memberId) {
-        static final Trigger TOPICS = new Trigger(Cause.TOPICS_CHANGED, "");
+    record Trigger(RebalanceCause cause, String memberId) {
+        static final Trigger TOPICS = new Trigger(RebalanceCause.REBALANCE_CAUSE_TOPICS_CHANGED, "");
     }
 
     private final GroupIndex index;
@@ -74,18 +80,18 @@ final class RebalanceHistory {
                 Set<PartitionId> target = GroupIndex.targetIn((ConsumerGroupTargetAssignmentMemberValue)
                         record.value().message());
                 Set<PartitionId> before = index.target(new MemberKey(member.groupId(), member.memberId()));
-                int more = (int) target.stream()
+                int added = (int) target.stream()
                         .filter(partition -> !before.contains(partition))
                         .count();
-                moved.merge(member.groupId(), more, Integer::sum);
+                moved.merge(member.groupId(), added, Integer::sum);
             } else if (record.key() instanceof ConsumerGroupTargetAssignmentMetadataKey group) {
                 int epoch = ((ConsumerGroupTargetAssignmentMetadataValue)
                                 record.value().message())
                         .assignmentEpoch();
                 NoteKey key = slot(group.groupId(), epoch);
-                Optional<RebalanceNote> begun =
+                Optional<RebalanceNote> started =
                         Optional.ofNullable(notes.get(key)).or(() -> find(group.groupId(), epoch));
-                begun.ifPresent(note -> notes.put(
+                started.ifPresent(note -> notes.put(
                         key,
                         note.toBuilder()
                                 .setPartitionsMoved(moved.getOrDefault(group.groupId(), 0))
@@ -97,7 +103,7 @@ final class RebalanceHistory {
         }
         List<CoordinatorRecord> records = new ArrayList<>(result.records());
         notes.forEach((key, note) -> records.add(GroupNote.record(key, note)));
-        return with(result, records);
+        return CoordinatorResults.withRecords(result, records);
     }
 
     private void noteIfNew(
@@ -107,23 +113,16 @@ final class RebalanceHistory {
             List<CoordinatorRecord> records,
             Map<NoteKey, RebalanceNote> notes) {
         if (epoch > index.epoch(groupId)) {
-            notes.put(slot(groupId, epoch), begun(groupId, epoch, trigger, records));
+            notes.put(slot(groupId, epoch), started(groupId, epoch, trigger, records));
         }
     }
 
-    /** The same result with other records. */
-    static <T> CoordinatorResult<T, CoordinatorRecord> with(
-            CoordinatorResult<T, CoordinatorRecord> result, List<CoordinatorRecord> records) {
-        return new CoordinatorResult<>(
-                records, result.response(), result.appendFuture(), result.replayRecords(), result.isAtomic());
-    }
-
-    private RebalanceNote begun(String groupId, int epoch, Trigger trigger, List<CoordinatorRecord> records) {
+    private RebalanceNote started(String groupId, int epoch, Trigger trigger, List<CoordinatorRecord> records) {
         Member member = index.members(groupId).getOrDefault(trigger.memberId(), new Member("", ""));
         return RebalanceNote.newBuilder()
                 .setAtMs(time.milliseconds())
                 .setEpoch(epoch)
-                .setCause(trigger.cause().name())
+                .setCause(storedName(trigger.cause()))
                 .setMemberId(trigger.memberId())
                 .setInstanceId(member.instanceId())
                 .setClientId(member.clientId())
@@ -159,23 +158,48 @@ final class RebalanceHistory {
                 .filter(note -> note.getKey().getKindCase() == NoteKey.KindCase.REBALANCE_SLOT)
                 .map(note -> GroupNote.parse(RebalanceNote.parser(), note.getValue()))
                 // Skips causes that only a later version knows.
-                .filter(note -> CAUSES.contains(note.getCause()))
+                .filter(note -> CAUSES.containsKey(note.getCause()))
                 .sorted(Comparator.comparingInt(RebalanceNote::getEpoch).reversed())
                 .map(RebalanceHistory::rebalance)
                 .toList();
     }
 
     private static Rebalance rebalance(RebalanceNote note) {
-        return new Rebalance(
-                note.getAtMs(),
-                note.getEpoch(),
-                Cause.valueOf(note.getCause()),
-                note.getMemberId(),
-                note.getInstanceId(),
-                note.getClientId(),
-                note.getMembers(),
-                note.getPartitionsMoved(),
-                note.getSettledAfterMs());
+        RebalanceCause cause = Objects.requireNonNull(CAUSES.get(note.getCause()));
+        return Rebalance.newBuilder()
+                .setAtMs(note.getAtMs())
+                .setGroupEpoch(note.getEpoch())
+                .setCause(cause)
+                .setMemberId(note.getMemberId())
+                .setInstanceId(note.getInstanceId())
+                .setClientId(note.getClientId())
+                .setDetail(detail(note, cause))
+                .setMembers(note.getMembers())
+                .setPartitionsMoved(note.getPartitionsMoved())
+                .setSettledAfterMs(note.getSettledAfterMs())
+                .build();
+    }
+
+    private static String detail(RebalanceNote note, RebalanceCause cause) {
+        String member = "member "
+                + (note.getInstanceId().isEmpty() ? note.getMemberId() : "\"" + note.getInstanceId() + "\"")
+                + (note.getClientId().isEmpty() ? "" : " (client \"" + note.getClientId() + "\")");
+        return switch (cause) {
+            case REBALANCE_CAUSE_MEMBER_JOINED -> member + " joined";
+            case REBALANCE_CAUSE_MEMBER_LEFT -> member + " left";
+            case REBALANCE_CAUSE_MEMBER_EXPIRED -> member + " sent no heartbeat for a whole session timeout";
+            case REBALANCE_CAUSE_MEMBER_TOO_SLOW_TO_REVOKE ->
+                member + " did not revoke a partition within its rebalance timeout";
+            case REBALANCE_CAUSE_SUBSCRIPTION_CHANGED -> member + " subscribed to other topics";
+            case REBALANCE_CAUSE_TOPICS_CHANGED -> "topics or partitions were created or deleted";
+            case REBALANCE_CAUSE_MEMBER_REPLACED -> member + " came back";
+            case REBALANCE_CAUSE_MEMBER_WITHOUT_PROGRESS -> member + " made no progress within its progress timeout";
+            case REBALANCE_CAUSE_UNSPECIFIED, UNRECOGNIZED -> throw new AssertionError(cause);
+        };
+    }
+
+    private static String storedName(RebalanceCause cause) {
+        return cause.name().substring(CAUSE_PREFIX.length());
     }
 
     private Optional<RebalanceNote> find(String groupId, int epoch) {
@@ -187,7 +211,7 @@ final class RebalanceHistory {
     private static NoteKey slot(String groupId, int epoch) {
         return NoteKey.newBuilder()
                 .setGroupId(groupId)
-                .setRebalanceSlot(epoch % KEPT)
+                .setRebalanceSlot(epoch % MAX_ENTRIES)
                 .build();
     }
 }

@@ -17,9 +17,9 @@ final class ResetNotes {
         return NoteKey.newBuilder().setGroupId(groupId).setReset(true).build();
     }
 
-    static ResetNote note(long atMs, List<Offset> former) {
+    static ResetNote note(long atMs, List<Offset> previous) {
         ResetNote.Builder note = ResetNote.newBuilder().setAtMs(atMs);
-        for (Offset offset : former) {
+        for (Offset offset : previous) {
             note.addFormer(FormerOffset.newBuilder()
                     .setTopicId(ByteStrings.of(offset.partition().topicId()))
                     .setTopic(offset.topic())

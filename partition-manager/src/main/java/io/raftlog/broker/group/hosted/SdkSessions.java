@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the coordinator's thread.
  */
 final class SdkSessions {
-    /** The library has no tag near it. */
+    /** Its tag is far from those that the library uses. */
     private static final RawTaggedField SDK_MEMBER = new RawTaggedField(GroupNote.TYPE, new byte[0]);
 
     private final TimelineHashSet<MemberKey> members;
     private final GroupOverrides overrides;
-    /** Whose heartbeat the library is handling. It starts a new member's timer before the record is replayed. */
+    /** The member whose heartbeat is being handled. The library starts a new member's timer before the record is replayed. */
     private @Nullable MemberKey current;
 
     SdkSessions(SnapshotRegistry registry, GroupOverrides overrides) {

@@ -1,7 +1,9 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.broker.group.GroupHeartbeats.MemberEpoch;
+import io.raftlog.broker.group.GroupOffsets.MemberEpoch;
 import io.raftlog.broker.group.GroupOffsets.Offset;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.metadata.MetadataImage;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -11,7 +13,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
@@ -20,7 +21,6 @@ import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchRespon
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.coordinator.common.runtime.CoordinatorMetadataImage;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 
 /**
@@ -29,64 +29,57 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
  *
  * <p>Confined to the coordinator's thread.
  */
-record ShardOffsets(GroupCoordinatorShard library, Supplier<CoordinatorMetadataImage> image) {
-    /** The last written offsets of these partitions, committed or not yet. */
+record ShardOffsets(GroupCoordinatorShard library, Supplier<MetadataImage> image) {
+    /** The last written offsets of these partitions, including those that are still being replicated. */
     Map<PartitionId, Offset> of(String groupId, Collection<Offset> partitions) {
-        Map<PartitionId, String> wanted = new LinkedHashMap<>();
-        partitions.forEach(offset -> wanted.put(offset.partition(), offset.topic()));
-        return fetch(groupId, Optional.empty(), wanted, Long.MAX_VALUE);
-    }
-
-    /** Empty if there is no topic of this name. */
-    Optional<UUID> topicId(String name) {
-        return image.get().topicMetadata(name).map(topic -> TopicsImage.uuid(topic.id()));
+        Map<PartitionId, String> topicNames = new LinkedHashMap<>();
+        partitions.forEach(offset -> topicNames.put(offset.partition(), offset.topic()));
+        return fetch(groupId, Optional.empty(), topicNames, Long.MAX_VALUE);
     }
 
     /** The offsets of all existing topics. */
     Map<PartitionId, Offset> all(String groupId, Optional<MemberEpoch> member, long committed) {
         OffsetFetchResponseGroup named =
                 library.fetchOffsets(request(groupId, member).setTopics(null), committed);
-        Map<PartitionId, String> wanted = new LinkedHashMap<>();
+        Map<PartitionId, String> topicNames = new LinkedHashMap<>();
         named.topics()
                 .forEach(topic -> image.get()
-                        .topicMetadata(topic.name())
+                        .topic(topic.name())
                         .ifPresent(known -> topic.partitions()
-                                .forEach(partition -> wanted.put(
-                                        new PartitionId(TopicsImage.uuid(known.id()), partition.partitionIndex()),
-                                        topic.name()))));
-        return fetch(groupId, member, wanted, committed);
+                                .forEach(partition -> topicNames.put(
+                                        new PartitionId(known.id(), partition.partitionIndex()), topic.name()))));
+        return fetch(groupId, member, topicNames, committed);
     }
 
     /** The last written offsets of those partitions that exist. */
     Map<PartitionId, Offset> stable(String groupId, Optional<MemberEpoch> member, Collection<PartitionId> partitions) {
-        Map<PartitionId, String> wanted = new LinkedHashMap<>();
-        partitions.forEach(partition -> image.get()
-                .topicMetadata(TopicsImage.uuid(partition.topicId()))
-                .ifPresent(topic -> wanted.put(partition, topic.name())));
-        OffsetFetchResponseGroup answer = ask(groupId, member, wanted, Long.MAX_VALUE);
-        for (OffsetFetchResponseTopics topic : answer.topics()) {
+        Map<PartitionId, String> topicNames = new LinkedHashMap<>();
+        partitions.forEach(partition ->
+                image.get().topic(partition.topicId()).ifPresent(topic -> topicNames.put(partition, topic.name())));
+        OffsetFetchResponseGroup response = query(groupId, member, topicNames, Long.MAX_VALUE);
+        for (OffsetFetchResponseTopics topic : response.topics()) {
             for (OffsetFetchResponsePartitions partition : topic.partitions()) {
                 if (partition.errorCode() == Errors.UNSTABLE_OFFSET_COMMIT.code()) {
-                    throw new GroupRefusedException(new Refusal(
+                    throw new RequestException(new Refusal(
                             ErrorCode.TRANSACTION_ENDING,
                             "an offset of " + topic.name() + "/" + partition.partitionIndex() + " in group \"" + groupId
                                     + "\" belongs to a transaction that has not ended",
-                            "ask again; see the transaction: raftlog transaction list"));
+                            "retry; see the transaction: raftlog transaction list"));
                 }
             }
         }
-        return found(answer);
+        return found(response);
     }
 
     private Map<PartitionId, Offset> fetch(
-            String groupId, Optional<MemberEpoch> member, Map<PartitionId, String> wanted, long committed) {
-        return found(ask(groupId, member, wanted, committed));
+            String groupId, Optional<MemberEpoch> member, Map<PartitionId, String> topicNames, long committed) {
+        return found(query(groupId, member, topicNames, committed));
     }
 
-    private OffsetFetchResponseGroup ask(
-            String groupId, Optional<MemberEpoch> member, Map<PartitionId, String> wanted, long committed) {
+    private OffsetFetchResponseGroup query(
+            String groupId, Optional<MemberEpoch> member, Map<PartitionId, String> topicNames, long committed) {
         Map<Uuid, OffsetFetchRequestTopics> topics = new LinkedHashMap<>();
-        wanted.forEach((partition, name) -> topics.computeIfAbsent(
+        topicNames.forEach((partition, name) -> topics.computeIfAbsent(
                         TopicsImage.uuid(partition.topicId()),
                         id -> new OffsetFetchRequestTopics().setName(name).setTopicId(id))
                 .partitionIndexes()
@@ -94,9 +87,9 @@ record ShardOffsets(GroupCoordinatorShard library, Supplier<CoordinatorMetadataI
         return library.fetchOffsets(request(groupId, member).setTopics(List.copyOf(topics.values())), committed);
     }
 
-    private static Map<PartitionId, Offset> found(OffsetFetchResponseGroup answer) {
+    private static Map<PartitionId, Offset> found(OffsetFetchResponseGroup response) {
         Map<PartitionId, Offset> found = new HashMap<>();
-        answer.topics()
+        response.topics()
                 .forEach(topic -> topic.partitions().forEach(partition -> {
                     if (partition.committedOffset() >= 0) {
                         PartitionId id = new PartitionId(TopicsImage.uuid(topic.topicId()), partition.partitionIndex());

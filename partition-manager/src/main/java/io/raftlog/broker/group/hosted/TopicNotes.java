@@ -1,5 +1,6 @@
 package io.raftlog.broker.group.hosted;
 
+import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.v1.NoteKey;
 import io.raftlog.metadata.v1.TopicNote;
 import io.raftlog.protocol.ByteStrings;
@@ -12,7 +13,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.coordinator.common.runtime.CoordinatorMetadataImage;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmentMemberValue;
@@ -24,7 +24,7 @@ import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
  *
  * <p>Confined to the coordinator's thread.
  */
-record TopicNotes(GroupIndex index, Supplier<CoordinatorMetadataImage> image) {
+record TopicNotes(GroupIndex index, Supplier<MetadataImage> image) {
     /** The same result, with a note for each topic that the group begins to read. */
     <T> CoordinatorResult<T, CoordinatorRecord> note(String groupId, CoordinatorResult<T, CoordinatorRecord> result) {
         Set<Uuid> topics = new HashSet<>();
@@ -43,11 +43,11 @@ record TopicNotes(GroupIndex index, Supplier<CoordinatorMetadataImage> image) {
             NoteKey key = key(groupId, TopicsImage.uuid(topic));
             if (index.note(key).isEmpty()) {
                 image.get()
-                        .topicMetadata(topic)
+                        .topic(TopicsImage.uuid(topic))
                         .ifPresent(known -> notes.add(GroupNote.record(
                                 key,
                                 TopicNote.newBuilder()
-                                        .setPartitions(known.partitionCount())
+                                        .setPartitions(known.partitions().size())
                                         .build())));
             }
         }
@@ -55,20 +55,20 @@ record TopicNotes(GroupIndex index, Supplier<CoordinatorMetadataImage> image) {
             return result;
         }
         notes.addAll(0, result.records());
-        return RebalanceHistory.with(result, notes);
+        return CoordinatorResults.withRecords(result, notes);
     }
 
     /** By topic id. */
-    Map<UUID, Integer> sizes(String groupId) {
-        Map<UUID, Integer> sizes = new HashMap<>();
+    Map<UUID, Integer> partitionCounts(String groupId) {
+        Map<UUID, Integer> partitionCounts = new HashMap<>();
         index.notes(groupId).forEach((key, value) -> {
             if (key.getKindCase() == NoteKey.KindCase.TOPIC_ID) {
-                sizes.put(
+                partitionCounts.put(
                         ByteStrings.uuid(key.getTopicId()),
                         GroupNote.parse(TopicNote.parser(), value).getPartitions());
             }
         });
-        return sizes;
+        return partitionCounts;
     }
 
     private static NoteKey key(String groupId, UUID topic) {

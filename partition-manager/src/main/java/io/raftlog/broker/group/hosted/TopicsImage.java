@@ -28,11 +28,6 @@ record TopicsImage(MetadataImage image) implements CoordinatorMetadataImage {
         return new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits());
     }
 
-    /** Ids of deleted topics. */
-    static Set<UUID> deleted(CoordinatorMetadataImage image) {
-        return image instanceof TopicsImage topics ? topics.image().deletedTopics() : Set.of();
-    }
-
     @Override
     public Set<Uuid> topicIds() {
         return image.topics().values().stream().map(topic -> uuid(topic.id())).collect(Collectors.toUnmodifiableSet());
@@ -45,12 +40,12 @@ record TopicsImage(MetadataImage image) implements CoordinatorMetadataImage {
 
     @Override
     public Optional<TopicMetadata> topicMetadata(String topicName) {
-        return image.topic(topicName).map(Named::new);
+        return image.topic(topicName).map(Topic::new);
     }
 
     @Override
     public Optional<TopicMetadata> topicMetadata(Uuid topicId) {
-        return image.topic(uuid(topicId)).map(Named::new);
+        return image.topic(uuid(topicId)).map(Topic::new);
     }
 
     @Override
@@ -91,7 +86,7 @@ record TopicsImage(MetadataImage image) implements CoordinatorMetadataImage {
         return new Delta(earlier, created, changed, deleted);
     }
 
-    private record Named(RegisteredTopic topic) implements TopicMetadata {
+    private record Topic(RegisteredTopic topic) implements TopicMetadata {
         @Override
         public String name() {
             return topic.name();

@@ -1,6 +1,6 @@
 /**
  * Kafka's group coordinator, hosted on the metadata group. Other packages use only {@link
- * io.raftlog.broker.group.hosted.HostedGroups}, its settings, and {@link io.raftlog.broker.group.hosted.KafkaGroups}.
+ * io.raftlog.broker.group.hosted.HostedGroups} and {@link io.raftlog.broker.group.hosted.KafkaGroups}.
  *
  * <pre>
  *   GroupCoordinator ─► HostedGroups ─► CoordinatorEpoch ─► Kafka's CoordinatorRuntime ─► GroupShard ─► Kafka's GroupCoordinatorShard

@@ -11,8 +11,8 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftlog.broker.api.GroupHandlers;
 import io.raftlog.broker.api.Handlers;
-import io.raftlog.broker.group.GroupHandlers;
 import io.raftlog.broker.listener.network.BoundedAcceptor;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.model.NodeAddress;
@@ -21,7 +21,6 @@ import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
@@ -122,6 +121,9 @@ public final class GrpcFront implements AutoCloseable {
             SeedService seeds,
             EventLoopGroup network,
             CallLimits limits) {
+        var endpoints = new GrpcEndpoints(groups.api());
+        GroupService.bind(endpoints, groups.groups());
+        TransactionService.bind(endpoints, groups.transactions());
         return NettyServerBuilder.forAddress(new InetSocketAddress(listen.host(), listen.port()))
                 .channelFactory(() -> new BoundedAcceptor(
                         MAX_CONNECTIONS,
@@ -144,12 +146,8 @@ public final class GrpcFront implements AutoCloseable {
                 .intercept(new OwnClusterOnly(peers.clusterId()))
                 .addService(counted(handlers, new BrokerService(handlers, maxBytesPerStream).bindService()))
                 .addService(counted(handlers, new ClusterService(handlers).bindService()))
-                .addService(counted(
-                        handlers, ServerInterceptors.intercept(new GroupService(groups), new CallerAddresses())))
-                .addService(counted(
-                        handlers,
-                        new TransactionService(groups.transactions(), groups.query()::topics, InstantSource.system())
-                                .bindService()))
+                .addServices(
+                        endpoints.services().stream().map(MessageGuard::around).toList())
                 .addService(MessageGuard.around(peers.bindService()))
                 .addService(MessageGuard.around(seeds.bindService()))
                 .build();

@@ -1,6 +1,7 @@
 package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
 import io.raftlog.protocol.Refusal;
 import java.util.List;
@@ -44,7 +45,10 @@ final class ApiResults {
         return CompletableFuture.completedFuture(action)
                 .thenCompose(Supplier::get)
                 .exceptionally(failure -> {
-                    if (Futures.cause(failure) instanceof ApiException refusal) {
+                    Throwable cause = RequestException.find(failure)
+                            .<Throwable>map(error -> exception(error.refusal()))
+                            .orElse(Futures.cause(failure));
+                    if (cause instanceof ApiException refusal) {
                         return refused.apply(new ApiError(
                                 Errors.forException(refusal),
                                 KafkaErrors.abbreviate(String.valueOf(refusal.getMessage()))));

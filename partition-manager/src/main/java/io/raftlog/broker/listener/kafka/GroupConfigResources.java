@@ -1,9 +1,8 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.group.hosted.GroupSettings;
+import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
-import io.raftlog.metadata.v1.Command;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,7 +14,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
-import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.coordinator.group.GroupConfig;
@@ -44,7 +42,7 @@ final class GroupConfigResources implements ConfigResources {
     public CompletableFuture<List<Setting>> describe(String groupId) {
         requireName(groupId);
         Map<String, String> set = backend.metadata().image().groupConfigs().of(groupId);
-        AbstractConfig node = settings.library();
+        AbstractConfig node = settings.coordinatorConfig();
         return CompletableFuture.completedFuture(GroupConfig.CONFIG_DEF.configKeys().values().stream()
                 .map(key -> setting(key, set, node))
                 .toList());
@@ -71,16 +69,14 @@ final class GroupConfigResources implements ConfigResources {
 
     @Override
     public CompletableFuture<?> alter(String groupId, ConfigChange change, boolean validateOnly) {
-        return backend.metadata().freshImage().thenApply(ApiResults::valueOf).thenCompose(image -> {
-            Command command = command(groupId, change, image);
-            return validateOnly
-                    ? CompletableFuture.completedFuture(image)
-                    : backend.metadata().change(command).thenApply(ApiResults::valueOf);
-        });
+        return backend.metadata()
+                .freshImage()
+                .thenApply(ApiResults::valueOf)
+                .thenCompose(image -> alter(groupId, change, image, validateOnly));
     }
 
     /** Names only the keys that the client changes, so that a concurrent change of others is kept. */
-    private Command command(String groupId, ConfigChange change, MetadataImage image) {
+    private CompletableFuture<?> alter(String groupId, ConfigChange change, MetadataImage image, boolean validateOnly) {
         if (image.level() < Commands.GROUP_CONFIGS_LEVEL) {
             throw new InvalidRequestException(
                     "groups have no settings at this cluster level (raftlog cluster upgrade)");
@@ -88,9 +84,7 @@ final class GroupConfigResources implements ConfigResources {
         Map<String, String> before = image.groupConfigs().of(groupId);
         Map<String, String> after = change.applyTo(before, GroupConfig.CONFIG_DEF);
         requireName(groupId);
-        settings.check(after).ifPresent(refusal -> {
-            throw new InvalidConfigurationException(refusal.message());
-        });
+
         Map<String, String> set = new HashMap<>(after);
         set.keySet()
                 .retainAll(change.operations().stream()
@@ -98,7 +92,7 @@ final class GroupConfigResources implements ConfigResources {
                         .collect(Collectors.toSet()));
         Set<String> unset = new HashSet<>(before.keySet());
         unset.removeAll(after.keySet());
-        return Commands.alterGroupConfigs(groupId, set, unset, settings.maxGroups());
+        return backend.coordinators().groups().alterConfigs(image, groupId, set, unset, validateOnly);
     }
 
     private static void requireName(String groupId) {

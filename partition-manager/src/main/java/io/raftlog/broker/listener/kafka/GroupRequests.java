@@ -2,6 +2,7 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.group.hosted.KafkaGroups;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Broker;
+import io.raftlog.common.Futures;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -45,19 +46,19 @@ import org.apache.kafka.common.requests.StreamsGroupHeartbeatResponse.Status;
 import org.apache.kafka.common.requests.SyncGroupRequest;
 
 /**
- * Groups of the classic protocol, consumer groups (KIP-848), streams groups (KIP-1071), and their offsets. The coordinator
- * answers; here is what differs between versions.
+ * Groups of the classic protocol, consumer groups (KIP-848), streams groups (KIP-1071), and their offsets. {@link KafkaGroups}
+ * handles the requests; this class translates between their versions.
  *
  * <p>Thread-safe.
  */
 final class GroupRequests {
     /** Before this version a request names one group and gets one coordinator. */
-    private static final short FIRST_OF_SEVERAL_COORDINATORS = 4;
+    private static final short FIRST_BATCHED_FIND_COORDINATOR = 4;
 
     /** A heartbeat waits this long for the leaders of new internal topics. It must stay well below a session. */
     private static final int CREATE_TOPICS_TIMEOUT_MS = 3_000;
 
-    /** The topic exists after each of these answers, though perhaps without leaders yet. */
+    /** The topic exists after each of these results, though perhaps without leaders yet. */
     private static final Set<Errors> CREATED = Set.of(Errors.NONE, Errors.TOPIC_ALREADY_EXISTS);
 
     private final KafkaBackend backend;
@@ -113,12 +114,12 @@ final class GroupRequests {
 
     /** All groups have one coordinator, on the leader of the metadata group. */
     private FindCoordinatorResponseData coordinators(FindCoordinatorRequestData request, short version) {
-        boolean several = version >= FIRST_OF_SEVERAL_COORDINATORS;
-        List<String> keys = several ? request.coordinatorKeys() : List.of(request.key());
+        boolean batched = version >= FIRST_BATCHED_FIND_COORDINATOR;
+        List<String> keys = batched ? request.coordinatorKeys() : List.of(request.key());
         List<Coordinator> coordinators =
                 keys.stream().map(key -> coordinator(key, request.keyType())).toList();
         var response = new FindCoordinatorResponseData();
-        if (several) {
+        if (batched) {
             return response.setCoordinators(coordinators);
         }
         Coordinator one = coordinators.get(0);
@@ -154,7 +155,7 @@ final class GroupRequests {
     }
 
     /**
-     * Each heartbeat names the missing topics until they exist, so a failed creation is tried again. Its reason is added
+     * Each heartbeat names the missing topics until they exist, so a failed creation is retried. Its reason is added
      * to the status that the member logs.
      */
     private CompletableFuture<StreamsGroupHeartbeatResponseData> createInternalTopics(
@@ -201,17 +202,16 @@ final class GroupRequests {
         });
     }
 
-    private static int operations(boolean asked, short errorCode) {
-        return AuthorizedOperations.GROUP.field(asked && errorCode == Errors.NONE.code());
+    private static int operations(boolean requested, short errorCode) {
+        return AuthorizedOperations.GROUP.field(requested && errorCode == Errors.NONE.code());
     }
 
     private CompletableFuture<OffsetFetchResponseData> offsets(RequestContext context, OffsetFetchRequest request) {
-        List<CompletableFuture<OffsetFetchResponseGroup>> asked = request.groups().stream()
+        List<CompletableFuture<OffsetFetchResponseGroup>> requested = request.groups().stream()
                 .map(group -> groups.offsets(context, group, request.requireStable()))
                 .toList();
-        return CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
-                .thenApply(done -> new OffsetFetchResponse.Builder(
-                                asked.stream().map(CompletableFuture::join).toList())
+        return Futures.all(requested)
+                .thenApply(all -> new OffsetFetchResponse.Builder(all)
                         .build(request.version())
                         .data());
     }

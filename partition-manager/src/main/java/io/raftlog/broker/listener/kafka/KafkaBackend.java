@@ -1,5 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.api.GroupHandlers;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.liveness.Liveness;
@@ -7,7 +8,7 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.group.hosted.KafkaGroups;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.broker.storage.LocalPartitions;
-import io.raftlog.broker.transaction.TransactionHandlers;
+import io.raftlog.broker.transaction.TransactionGate;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.NodeAddress;
@@ -44,7 +45,8 @@ public record KafkaBackend(
         Liveness liveness,
         RequestTimer timer,
         Executor executor,
-        TransactionHandlers transactions) {
+        GroupHandlers coordinators,
+        TransactionGate transactionGate) {
     static final int NO_LEADER_EPOCH = -1;
 
     /** Who leads a partition, as far as this node knows. */

@@ -47,7 +47,7 @@ public final class KafkaFront implements AutoCloseable {
         KafkaApis apis = new KafkaApis(
                 backend.handlers().meter(), () -> backend.metadata().image().level());
         new MetadataRequests(backend).serveIn(apis);
-        new TransactionRequests(backend, clock).serveIn(apis);
+        new TransactionRequests(backend).serveIn(apis);
         new TransactionListRequests(backend, clock).serveIn(apis);
         new ProduceRequests(backend).serveIn(apis);
         new FetchRequests(backend).serveIn(apis);

@@ -106,7 +106,7 @@ final class ProduceRequests {
                 batch = batch == null ? readable(batch(partition)) : batch;
             }
         }
-        TransactionGate gate = backend.transactions().gate();
+        TransactionGate gate = backend.transactionGate();
         if (batch != null && request.version() >= LEADER_ENLISTS) {
             gate.enlist(transactionalId, batch.producerId(), batch.producerEpoch(), partitions);
         } else if (batch != null) {
@@ -123,9 +123,9 @@ final class ProduceRequests {
     private boolean isOfAnotherId(ByteBuffer batch, @Nullable String transactionalId) {
         return transactionalId != null
                 && isTransactional(batch)
-                && backend.transactions()
-                        .images()
+                && backend.coordinators()
                         .transactions()
+                        .replica()
                         .ofProducer(RecordBatch.of(batch).producerId())
                         .filter(known -> !known.id().equals(transactionalId))
                         .isPresent();

@@ -25,12 +25,12 @@ import org.apache.kafka.common.requests.DescribeTransactionsRequest;
 import org.apache.kafka.common.requests.ListTransactionsRequest;
 
 /**
- * Lists and describes transactions, by this node's copy.
+ * Lists and describes transactions, from this node's replica.
  *
  * <p>Thread-safe.
  */
 final class TransactionListRequests {
-    /** Kafka's. No transaction here is ever in the last two. */
+    /** Kafka's states. The last two never occur here, but are valid filters. */
     private static final Set<String> STATES = Stream.concat(
                     Stream.of(Phase.values()).map(TransactionListRequests::name),
                     Stream.of("PrepareEpochFence", "Dead"))
@@ -59,7 +59,7 @@ final class TransactionListRequests {
     private TransactionState describe(String id) {
         TransactionState state = new TransactionState().setTransactionalId(id);
         Optional<Transaction> found =
-                backend.transactions().images().transactions().find(id);
+                backend.coordinators().transactions().replica().find(id);
         if (id.isEmpty()) {
             return state.setErrorCode(Errors.INVALID_REQUEST.code());
         }
@@ -88,7 +88,7 @@ final class TransactionListRequests {
                 .setTransactionStartTimeMs(transaction.startedAtMs());
     }
 
-    /** Clients ask all nodes and put the answers together, so only one has an answer. */
+    /** Clients query all nodes and merge the responses, so only the coordinator lists transactions. */
     private ListTransactionsResponseData list(ListTransactionsRequestData request) {
         var response = new ListTransactionsResponseData();
         if (backend.metadata().leaderId() != backend.nodeId()) {
@@ -108,15 +108,15 @@ final class TransactionListRequests {
         }
         long nowMs = clock.millis();
         for (Transaction transaction :
-                backend.transactions().images().transactions().all()) {
+                backend.coordinators().transactions().replica().all()) {
             String state = name(transaction.phase());
-            boolean wanted = (request.stateFilters().isEmpty()
+            boolean matches = (request.stateFilters().isEmpty()
                             || request.stateFilters().contains(state))
                     && (request.producerIdFilters().isEmpty()
                             || request.producerIdFilters().contains(transaction.producerId()))
                     && (request.durationFilter() < 0 || nowMs - transaction.startedAtMs() > request.durationFilter())
                     && (ids.isEmpty() || ids.get().matches(transaction.id()));
-            if (wanted) {
+            if (matches) {
                 response.transactionStates()
                         .add(new ListTransactionsResponseData.TransactionState()
                                 .setTransactionalId(transaction.id())
@@ -127,7 +127,7 @@ final class TransactionListRequests {
         return response;
     }
 
-    /** As Kafka writes it: {@code PrepareCommit}. */
+    /** Kafka's name for a phase, such as {@code PrepareCommit}. */
     private static String name(Phase phase) {
         return Arrays.stream(phase.name().split("_", -1))
                 .map(word -> word.charAt(0) + word.substring(1).toLowerCase(Locale.ROOT))

@@ -4,20 +4,18 @@ import static io.raftlog.broker.group.hosted.SimulatedGroups.GROUP;
 import static io.raftlog.broker.group.hosted.SimulatedGroups.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.group.GroupHeartbeats;
-import io.raftlog.broker.group.GroupOffsets.Commit;
-import io.raftlog.broker.group.GroupOffsets.Committed;
+import io.raftlog.broker.group.GroupCoordinator;
 import io.raftlog.broker.group.GroupOffsets.Offset;
-import io.raftlog.broker.group.GroupOffsets.Reset;
 import io.raftlog.metadata.GroupLogImage.Kept;
 import io.raftlog.metadata.v1.NoteKey;
 import io.raftlog.metadata.v1.NoteKey.KindCase;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.Refusal;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -25,16 +23,16 @@ import org.junit.jupiter.api.Test;
 /** Nothing is kept of a deleted group, however it was deleted. */
 class DeletedGroupNotesTest {
     private static final UUID MEMBER = new UUID(5, 1);
-    private static final int LONGER_THAN_THE_LIBRARY_KEEPS_AN_EMPTY_GROUP_MS = 11 * 60_000;
+    private static final int BEYOND_EMPTY_GROUP_RETENTION_MS = 11 * 60_000;
 
     private final SimulatedGroups groups = new SimulatedGroups(2);
 
     @Test
-    void aGroupThatTheLibraryLetsGoOfLeavesNoNotes() {
+    void anExpiredGroupLeavesNoNotes() {
         joinAndLeave();
         assertThat(notes()).extracting(NoteKey::getKindCase).contains(KindCase.REBALANCE_SLOT, KindCase.TOPIC_ID);
 
-        groups.advance(LONGER_THAN_THE_LIBRARY_KEEPS_AN_EMPTY_GROUP_MS);
+        groups.advance(BEYOND_EMPTY_GROUP_RETENTION_MS);
         groups.settle();
 
         assertThat(groups.log.image().records()).isEmpty();
@@ -47,17 +45,15 @@ class DeletedGroupNotesTest {
     void aGroupThatAUserDeletesLeavesNoNotes() {
         joinAndLeave();
 
-        groups.given(groups.coordinator().delete(GROUP));
+        groups.await(groups.coordinator().delete(GROUP));
 
         assertThat(groups.log.image().records()).isEmpty();
     }
 
     @Test
-    void aGroupOfNothingButOffsetsGoesWithTheLastOfThem() {
-        committed(new Offset(groups.partition(0), TOPIC, 5, -1, ""));
-        groups.given(groups.coordinator()
-                .reset(new Reset(
-                        GROUP, List.of(new Offset(groups.partition(0), TOPIC, 2, -1, "")), SimulatedGroups.ORIGIN)));
+    void anOffsetsOnlyGroupIsDeletedWithItsLastOffset() {
+        committed(groups.offset(0, 5));
+        groups.await(groups.coordinator().reset(GROUP, List.of(groups.offset(0, 2))));
         assertThat(notes()).extracting(NoteKey::getKindCase).contains(KindCase.RESET, KindCase.TOPIC_ID);
 
         groups.log.deleteTopic(TOPIC);
@@ -67,10 +63,10 @@ class DeletedGroupNotesTest {
     }
 
     @Test
-    void aGroupThatGoesOnLosesTheNoteOfADeletedTopicAlone() {
+    void aRemainingGroupLosesOnlyTheNoteOfADeletedTopic() {
         PartitionId other = groups.log.createTopic("u", 1);
         groups.settle();
-        committed(new Offset(groups.partition(0), TOPIC, 5, -1, ""), new Offset(other, "u", 5, -1, ""));
+        committed(groups.offset(0, 5), new Offset(other, "u", 5, -1, ""));
 
         groups.log.deleteTopic(TOPIC);
         groups.settle();
@@ -80,28 +76,27 @@ class DeletedGroupNotesTest {
     }
 
     @Test
-    void aGroupOfNothingButOffsetsKeepsItsNotesWhenItGetsItsFirstMember() {
-        committed(new Offset(groups.partition(0), TOPIC, 5, -1, ""));
+    void anOffsetsOnlyGroupKeepsItsNotesWhenItGetsItsFirstMember() {
+        committed(groups.offset(0, 5));
         NoteKey noted = notes().get(0);
 
-        groups.given(groups.beat(groups.coordinator(), MEMBER, GroupHeartbeats.JOIN, Set.of()));
+        groups.await(groups.heartbeat(MEMBER, GroupCoordinator.JOIN_EPOCH, Set.of()));
 
         assertThat(notes()).contains(noted);
     }
 
     private void joinAndLeave() {
-        groups.given(groups.beat(groups.coordinator(), MEMBER, GroupHeartbeats.JOIN, Set.of()));
-        groups.given(groups.beat(groups.coordinator(), MEMBER, GroupHeartbeats.LEAVE, Set.of()));
+        groups.await(groups.heartbeat(MEMBER, GroupCoordinator.JOIN_EPOCH, Set.of()));
+        groups.await(groups.heartbeat(MEMBER, GroupCoordinator.LEAVE_EPOCH, Set.of()));
     }
 
     private void committed(Offset... offsets) {
-        Committed committed = groups.given(groups.coordinator()
-                .commit(new Commit(GROUP, Optional.empty(), SimulatedGroups.ORIGIN, List.of(offsets), false)));
-        assertThat(committed.refused()).isEmpty();
+        Map<PartitionId, Refusal> committed = groups.await(groups.commit(GROUP, List.of(offsets)));
+        assertThat(committed).isEmpty();
     }
 
     private List<NoteKey> notes() {
-        RecordBytes bytes = new RecordBytes();
+        GroupRecordSerde bytes = new GroupRecordSerde();
         return groups.log.image().records().stream()
                 .map(kept -> bytes.read(kept.offset(), kept.record().key(), value(kept)))
                 .filter(GroupNote::is)

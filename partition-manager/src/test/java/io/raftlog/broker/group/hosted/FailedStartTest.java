@@ -12,7 +12,7 @@ class FailedStartTest {
     private final SimulatedGroups groups = new SimulatedGroups(1);
 
     @Test
-    void aCoordinatorThatDoesNotStartIsReportedAndTriedAgain() {
+    void aFailedStartIsReportedAndRetried() {
         List<StatusNotice> reported = new ArrayList<>();
         groups.world.onOpen = () -> {
             reported.addAll(groups.coordinator().notices());
@@ -30,6 +30,6 @@ class FailedStartTest {
             assertThat(notice.over()).isFalse();
         });
         assertThat(groups.coordinator().notices()).isEmpty();
-        assertThat(groups.given(groups.coordinator().list())).isEmpty();
+        assertThat(groups.await(groups.coordinator().list())).isEmpty();
     }
 }

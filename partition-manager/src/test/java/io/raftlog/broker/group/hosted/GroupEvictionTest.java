@@ -1,18 +1,12 @@
 package io.raftlog.broker.group.hosted;
 
 import static io.raftlog.broker.group.hosted.SimulatedGroups.GROUP;
-import static io.raftlog.broker.group.hosted.SimulatedGroups.ORIGIN;
-import static io.raftlog.broker.group.hosted.SimulatedGroups.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.group.ConsumerGroupInfo.Listed;
-import io.raftlog.broker.group.GroupHeartbeats;
-import io.raftlog.broker.group.GroupOffsets.Commit;
-import io.raftlog.broker.group.GroupOffsets.Committed;
-import io.raftlog.broker.group.GroupOffsets.Offset;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.config.GroupLimits;
+import io.raftlog.broker.group.GroupCoordinator;
+import io.raftlog.protocol.v1.ListedGroup;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import org.apache.kafka.common.protocol.Errors;
@@ -20,14 +14,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** At a limit, the groups that Kafka would have deleted make room, and no others. */
+/** At a limit, the groups that Kafka would have deleted are evicted, and no others. */
 class GroupEvictionTest extends KafkaGroupRequests {
     private static final int PLENTY = 1_000;
     private static final long RETENTION_MS = SimulatedGroups.RETENTION.toMillis();
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void theGroupThatWasIdleLongestMakesRoomOnceItsRetentionIsOver(boolean limitOfGroups) {
+    void theLeastRecentlyUsedGroupIsEvictedAfterItsRetention(boolean limitOfGroups) {
         limit(limitOfGroups ? 3 : PLENTY, limitOfGroups ? PLENTY : 3);
         for (String group : List.of("a", "b", "c", "a")) {
             assertThat(commits(group)).isTrue();
@@ -45,7 +39,7 @@ class GroupEvictionTest extends KafkaGroupRequests {
     }
 
     @Test
-    void aKafkaClientFindsRoomToo() {
+    void aGroupIsEvictedForAKafkaClientToo() {
         limit(1, 1);
         assertThat(commits("old")).isTrue();
         groups.advance(RETENTION_MS);
@@ -60,7 +54,7 @@ class GroupEvictionTest extends KafkaGroupRequests {
         limit(1, PLENTY);
         assertThat(commits(GROUP)).isTrue();
         groups.advance(RETENTION_MS);
-        groups.given(groups.beat(groups.coordinator(), new UUID(7, 7), GroupHeartbeats.JOIN, Set.of()));
+        groups.await(groups.heartbeat(new UUID(7, 7), GroupCoordinator.JOIN_EPOCH, Set.of()));
 
         assertKeptForTheRetentionAfterItsMemberExpires();
     }
@@ -105,16 +99,14 @@ class GroupEvictionTest extends KafkaGroupRequests {
     }
 
     private boolean commits(String group) {
-        var offsets = List.of(new Offset(groups.partition(0), TOPIC, 1, -1, ""));
-        var answer = groups.coordinator().commit(new Commit(group, Optional.empty(), ORIGIN, offsets, false));
-        groups.settle();
-        return answer.join() instanceof Answer.Given<Committed> given
-                && given.value().refused().isEmpty();
+        var offsets = List.of(groups.offset(0, 1));
+        var response = groups.commit(group, offsets);
+        return groups.awaitRefusal(response).isEmpty() && response.join().isEmpty();
     }
 
     private List<String> ids() {
-        return groups.given(groups.coordinator().list()).stream()
-                .map(Listed::groupId)
+        return groups.await(groups.coordinator().list()).stream()
+                .map(ListedGroup::getGroupId)
                 .toList();
     }
 }

@@ -2,20 +2,14 @@ package io.raftlog.broker.group.hosted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.group.ConsumerGroupInfo.Listed;
-import io.raftlog.broker.group.GroupHeartbeats;
-import io.raftlog.broker.group.GroupHeartbeats.Activity;
-import io.raftlog.broker.group.GroupHeartbeats.Heartbeat;
-import io.raftlog.broker.group.GroupHeartbeats.HeartbeatReply;
-import io.raftlog.broker.group.GroupHeartbeats.Subscription;
-import io.raftlog.broker.group.GroupOffsets.Commit;
-import io.raftlog.broker.group.GroupOffsets.Committed;
+import io.raftlog.broker.config.GroupLimits;
+import io.raftlog.broker.group.GroupCoordinator;
 import io.raftlog.broker.group.GroupOffsets.Offset;
-import io.raftlog.broker.group.GroupOffsets.Reset;
-import io.raftlog.broker.runtime.Answer;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.GroupHeartbeatResponse;
+import io.raftlog.protocol.v1.ListedGroup;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -32,126 +26,110 @@ class GroupLimitsTest {
     private static final int PARTITIONS = 5;
 
     @Test
-    void oneGroupMoreIsRefusedHoweverItBeginsAndTheOthersGoOn() {
+    void aGroupBeyondTheLimitIsRefusedAndOthersAreNotAffected() {
         SimulatedGroups groups = new SimulatedGroups(PARTITIONS, new GroupLimits(2, PLENTY, PLENTY));
         committed(groups, "offsets-alone", 1, 0);
-        groups.given(join(groups, "with-members", 1));
+        groups.await(join(groups, "with-members", 1));
 
-        for (int life = 0; life < 2; life++) {
+        for (int epoch = 0; epoch < 2; epoch++) {
             assertRefused(refusal(groups, commit(groups, "third", 1, 0)), "third", "2", "group.max.groups");
             assertRefused(refusal(groups, join(groups, "third", 2)), "third", "2", "group.max.groups");
-            committed(groups, "offsets-alone", 2 + life, 0, 1);
-            groups.given(join(groups, "with-members", 3 + life));
+            committed(groups, "offsets-alone", 2 + epoch, 0, 1);
+            groups.await(join(groups, "with-members", 3 + epoch));
             // The next coordinator counts the same number.
             groups.failOver(PLENTY, true);
             groups.settle();
         }
 
-        groups.given(groups.coordinator().delete("offsets-alone"));
+        groups.await(groups.coordinator().delete("offsets-alone"));
         committed(groups, "third", 1, 0);
-        assertThat(groups.given(groups.coordinator().list()))
-                .extracting(Listed::groupId)
+        assertThat(groups.await(groups.coordinator().list()))
+                .extracting(ListedGroup::getGroupId)
                 .containsExactly("third", "with-members");
     }
 
     @Test
-    void aFirstOffsetOfOnePartitionMoreIsRefusedAndThoseThatAreThereMoveOn() {
+    void anOffsetBeyondTheLimitIsRefusedAndExistingOnesAdvance() {
         SimulatedGroups groups = new SimulatedGroups(PARTITIONS, new GroupLimits(PLENTY, PLENTY, 3));
         committed(groups, "a", 1, 0, 1);
 
-        for (int life = 0; life < 2; life++) {
-            Map<PartitionId, Refusal> refused =
-                    groups.given(commit(groups, "a", 2 + life, 0, 1, 2, 3)).refused();
+        for (int epoch = 0; epoch < 2; epoch++) {
+            Map<PartitionId, Refusal> refused = groups.await(commit(groups, "a", 2 + epoch, 0, 1, 2, 3));
             assertThat(refused).containsOnlyKeys(groups.partition(3));
             refused.values().forEach(why -> assertRefused(why, "\"a\"", "3", "group.max.offsets"));
-            assertThat(groups.given(commit(groups, "b", 1, 0)).refused()).containsOnlyKeys(groups.partition(0));
-            assertThat(offsets(groups, "a")).isEqualTo(Map.of(0, 2L + life, 1, 2L + life, 2, 2L + life));
+            assertThat(groups.await(commit(groups, "b", 1, 0))).containsOnlyKeys(groups.partition(0));
+            assertThat(offsets(groups, "a")).isEqualTo(Map.of(0, 2L + epoch, 1, 2L + epoch, 2, 2L + epoch));
             groups.failOver(PLENTY, true);
             groups.settle();
         }
 
-        groups.given(groups.coordinator().delete("a"));
+        groups.await(groups.coordinator().delete("a"));
         committed(groups, "b", 1, 0, 1, 2);
     }
 
     @Test
-    void aResetToMoreOffsetsThanThereMayBeMovesNone() {
+    void aResetBeyondTheLimitChangesNoOffset() {
         SimulatedGroups groups = new SimulatedGroups(PARTITIONS, new GroupLimits(PLENTY, PLENTY, 2));
         committed(groups, "a", 5, 0);
 
-        Refusal refusal = refusal(
-                groups, groups.coordinator().reset(new Reset("a", at(groups, 1, 0, 1, 2), SimulatedGroups.ORIGIN)));
+        Refusal refusal = refusal(groups, groups.coordinator().reset("a", at(groups, 1, 0, 1, 2)));
 
         assertRefused(refusal, "\"a\"", "2", "group.max.offsets");
         assertThat(offsets(groups, "a")).isEqualTo(Map.of(0, 5L));
-        groups.given(groups.coordinator().reset(new Reset("a", at(groups, 1, 0, 1), SimulatedGroups.ORIGIN)));
+        groups.await(groups.coordinator().reset("a", at(groups, 1, 0, 1)));
         assertThat(offsets(groups, "a")).isEqualTo(Map.of(0, 1L, 1, 1L));
     }
 
     @Test
-    void oneMemberMoreIsRefusedAndTakesThePlaceOfOneThatLeaves() {
+    void aMemberBeyondTheLimitIsRefusedUntilAnotherLeaves() {
         SimulatedGroups groups = new SimulatedGroups(PARTITIONS, new GroupLimits(PLENTY, 1, PLENTY));
-        groups.given(join(groups, "g", 1));
+        groups.await(join(groups, "g", 1));
 
         assertRefused(refusal(groups, join(groups, "g", 2)), "\"g\"", "1 members", "group.max.members");
 
-        groups.given(groups.coordinator().heartbeat(heartbeat("g", 1, GroupHeartbeats.LEAVE)));
-        groups.given(join(groups, "g", 2));
+        groups.await(heartbeat(groups, "g", 1, GroupCoordinator.LEAVE_EPOCH));
+        groups.await(join(groups, "g", 2));
     }
 
     private static void committed(SimulatedGroups groups, String groupId, long offset, int... partitions) {
-        assertThat(groups.given(commit(groups, groupId, offset, partitions)).refused())
-                .isEmpty();
+        assertThat(groups.await(commit(groups, groupId, offset, partitions))).isEmpty();
     }
 
-    private static CompletableFuture<Answer<Committed>> commit(
+    private static CompletableFuture<Map<PartitionId, Refusal>> commit(
             SimulatedGroups groups, String groupId, long offset, int... partitions) {
-        return groups.coordinator()
-                .commit(new Commit(
-                        groupId, Optional.empty(), SimulatedGroups.ORIGIN, at(groups, offset, partitions), false));
+        return groups.commit(groupId, at(groups, offset, partitions));
     }
 
     private static List<Offset> at(SimulatedGroups groups, long offset, int... partitions) {
         List<Offset> offsets = new ArrayList<>();
         for (int partition : partitions) {
-            offsets.add(new Offset(groups.partition(partition), SimulatedGroups.TOPIC, offset, -1, ""));
+            offsets.add(groups.offset(partition, offset));
         }
         return offsets;
     }
 
     private static Map<Integer, Long> offsets(SimulatedGroups groups, String groupId) {
         Map<Integer, Long> found = new HashMap<>();
-        groups.given(groups.coordinator().offsets(groupId, Optional.empty()))
+        groups.await(groups.coordinator().offsets(groupId, Optional.empty()))
                 .offsets()
                 .forEach((partition, offset) -> found.put(partition.partition(), offset.offset()));
         return found;
     }
 
-    private static CompletableFuture<Answer<HeartbeatReply>> join(SimulatedGroups groups, String groupId, long member) {
-        return groups.coordinator().heartbeat(heartbeat(groupId, member, GroupHeartbeats.JOIN));
+    private static CompletableFuture<GroupHeartbeatResponse> join(SimulatedGroups groups, String groupId, long member) {
+        return heartbeat(groups, groupId, member, GroupCoordinator.JOIN_EPOCH);
     }
 
-    private static Heartbeat heartbeat(String groupId, long member, int epoch) {
-        boolean joins = epoch == GroupHeartbeats.JOIN;
-        return new Heartbeat(
-                groupId,
-                new UUID(7, member),
-                epoch,
-                "",
-                SimulatedGroups.ORIGIN,
-                joins ? 60_000 : 0,
-                joins ? Optional.of(new Subscription(List.of(SimulatedGroups.TOPIC), "")) : Optional.empty(),
-                Optional.of(Set.of()),
-                List.of(),
-                Activity.UNKNOWN);
+    private static CompletableFuture<GroupHeartbeatResponse> heartbeat(
+            SimulatedGroups groups, String groupId, long member, int epoch) {
+        return SimulatedGroups.send(
+                groups.coordinator(),
+                SimulatedGroups.heartbeatRequest(new UUID(7, member), epoch, Set.of())
+                        .setGroupId(groupId));
     }
 
-    private static Refusal refusal(SimulatedGroups groups, CompletableFuture<? extends Answer<?>> answer) {
-        groups.settle();
-        if (answer.join() instanceof Answer.Refused<?> refused) {
-            return refused.refusal();
-        }
-        throw new AssertionError("was not refused: " + answer.join());
+    private static Refusal refusal(SimulatedGroups groups, CompletableFuture<?> response) {
+        return groups.awaitRefusal(response).orElseThrow();
     }
 
     private static void assertRefused(Refusal refusal, String group, String limit, String key) {

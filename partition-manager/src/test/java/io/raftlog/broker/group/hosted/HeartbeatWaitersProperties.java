@@ -2,10 +2,10 @@ package io.raftlog.broker.group.hosted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.group.ConsumerGroupInfo;
-import io.raftlog.broker.group.GroupHeartbeats;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.group.Assignments;
+import io.raftlog.broker.group.GroupCoordinator;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.v1.GroupMember;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -17,120 +17,119 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Members that send heartbeats only when they join, leave, or are told to; no time passes. */
+/** Members that send heartbeats only when they join, leave, or are woken; no time passes. */
 class HeartbeatWaitersProperties {
     private static final int PARTITIONS = 12;
-    private static final int MOST_MEMBERS = 6;
-    private static final int COMINGS_AND_GOINGS = 15;
-    /** One member revokes, another takes over, and both may be told once more for each other member. */
-    private static final int MOST_BEATS = 20 * MOST_MEMBERS;
+    private static final int MAX_MEMBERS = 6;
+    private static final int MEMBERSHIP_CHANGES = 15;
+    /** One member revokes, another takes over, and both may be woken once more for each other member. */
+    private static final int MAX_HEARTBEATS = 20 * MAX_MEMBERS;
 
     private final SimulatedGroups groups = new SimulatedGroups(PARTITIONS);
     private final List<SimulatedMember> members = new ArrayList<>();
-    private final Map<SimulatedMember, CompletableFuture<Answer<Boolean>>> listening = new HashMap<>();
-    private int made;
+    private final Map<SimulatedMember, CompletableFuture<Boolean>> polls = new HashMap<>();
+    private int created;
 
     @Property(tries = 100)
-    void newsAloneBringEveryMemberItsTargetAssignment(@ForAll long seed) {
+    void wakeUpsAloneBringEveryMemberItsTargetAssignment(@ForAll long seed) {
         var run = new HeartbeatWaitersProperties();
         var random = new Random(seed);
-        for (int i = 0; i < COMINGS_AND_GOINGS; i++) {
-            run.comeOrGo(random);
+        for (int i = 0; i < MEMBERSHIP_CHANGES; i++) {
+            run.joinOrLeave(random);
             if (random.nextInt(3) > 0) {
-                run.listen(random);
+                run.pollUntilStable(random);
                 run.verifySettled();
             }
         }
     }
 
     @Example
-    void whoListensTwiceIsAnsweredTheFirstTime() {
+    void aSecondPollCompletesTheFirst() {
         SimulatedMember member = join();
-        CompletableFuture<Answer<Boolean>> first = member.news();
+        CompletableFuture<Boolean> first = member.awaitAssignmentChange();
         groups.settle();
         assertThat(first).isNotDone();
 
-        CompletableFuture<Answer<Boolean>> second = member.news();
+        CompletableFuture<Boolean> second = member.awaitAssignmentChange();
         groups.settle();
 
-        assertThat(first).isCompletedWithValue(Answer.of(false));
+        assertThat(first).isCompletedWithValue(false);
         assertThat(second).isNotDone();
     }
 
     @Example
-    void whoIsNoMemberIsToFindOut() {
-        assertThat(groups.given(new SimulatedMember(groups, 9).news())).isTrue();
+    void anUnknownMemberIsWokenImmediately() {
+        assertThat(groups.await(new SimulatedMember(groups, 9).awaitAssignmentChange()))
+                .isTrue();
     }
 
     @Example
     void whenTheCoordinatorMovesNoMemberIsLeftWaiting() {
-        CompletableFuture<Answer<Boolean>> news = join().news();
+        CompletableFuture<Boolean> poll = join().awaitAssignmentChange();
         groups.settle();
 
         groups.failOver(0, true);
         groups.settle();
 
-        assertThat(news).isCompletedWithValue(Answer.of(false));
+        assertThat(poll).isCompletedWithValue(false);
     }
 
     private SimulatedMember join() {
-        var member = new SimulatedMember(groups, ++made);
+        var member = new SimulatedMember(groups, ++created);
         members.add(member);
-        beat(member);
+        heartbeat(member);
         return member;
     }
 
     /** Another heartbeat if its partitions have changed, to report them. */
-    private void beat(SimulatedMember member) {
+    private void heartbeat(SimulatedMember member) {
         Set<PartitionId> before;
         do {
             before = member.owned;
-            var answer = member.beat();
-            groups.settle();
-            member.take(answer.join());
+            member.apply(member.heartbeat());
         } while (!member.owned.equals(before));
     }
 
-    private void comeOrGo(Random random) {
-        if (members.isEmpty() || (members.size() < MOST_MEMBERS && random.nextBoolean())) {
+    private void joinOrLeave(Random random) {
+        if (members.isEmpty() || (members.size() < MAX_MEMBERS && random.nextBoolean())) {
             join();
         } else {
             SimulatedMember gone = members.remove(random.nextInt(members.size()));
-            listening.remove(gone);
-            groups.beat(groups.coordinator(), gone.id, GroupHeartbeats.LEAVE, gone.owned);
+            polls.remove(gone);
+            groups.heartbeat(gone.id, GroupCoordinator.LEAVE_EPOCH, gone.owned);
             groups.settle();
         }
     }
 
-    /** All members wait, and send heartbeats when told to, in random order, until none is told any more. */
-    private void listen(Random random) {
-        for (int beats = 0; beats <= MOST_BEATS; beats++) {
-            List<SimulatedMember> told = new ArrayList<>();
+    /** All members wait, and send heartbeats when woken, in random order, until none is woken. */
+    private void pollUntilStable(Random random) {
+        for (int beats = 0; beats <= MAX_HEARTBEATS; beats++) {
+            List<SimulatedMember> woken = new ArrayList<>();
             for (SimulatedMember member : members) {
-                CompletableFuture<?> news = listening.computeIfAbsent(member, SimulatedMember::news);
+                CompletableFuture<?> poll = polls.computeIfAbsent(member, SimulatedMember::awaitAssignmentChange);
                 groups.settle();
-                if (news.isDone()) {
-                    told.add(member);
+                if (poll.isDone()) {
+                    woken.add(member);
                 }
             }
-            if (told.isEmpty()) {
+            if (woken.isEmpty()) {
                 return;
             }
-            SimulatedMember next = told.get(random.nextInt(told.size()));
-            assertThat(listening.remove(next)).isCompletedWithValue(Answer.of(true));
-            beat(next);
+            SimulatedMember next = woken.get(random.nextInt(woken.size()));
+            assertThat(polls.remove(next)).isCompletedWithValue(true);
+            heartbeat(next);
         }
-        throw new AssertionError("news does not end after " + MOST_BEATS + " heartbeats");
+        throw new AssertionError("members are still woken after " + MAX_HEARTBEATS + " heartbeats");
     }
 
     private void verifySettled() {
         int all = 0;
         for (SimulatedMember member : members) {
-            ConsumerGroupInfo.Member seen = groups.describe().orElseThrow().members().stream()
-                    .filter(each -> each.memberId().equals(member.id.toString()))
+            GroupMember seen = groups.describe().orElseThrow().getMembersList().stream()
+                    .filter(each -> each.getMemberId().equals(member.id.toString()))
                     .findFirst()
                     .orElseThrow();
-            assertThat(member.owned).isEqualTo(seen.target());
+            assertThat(member.owned).isEqualTo(Assignments.partitions(seen.getTargetList()));
             all += member.owned.size();
         }
         assertThat(all).isEqualTo(members.isEmpty() ? 0 : PARTITIONS);

@@ -2,14 +2,14 @@ package io.raftlog.broker.group.hosted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.group.ConsumerGroupInfo;
-import io.raftlog.broker.group.ConsumerGroupInfo.Description;
-import io.raftlog.broker.group.GroupHeartbeats;
-import io.raftlog.broker.group.GroupHeartbeats.HeartbeatReply;
-import io.raftlog.broker.group.GroupOffsets.Committed;
+import io.raftlog.broker.group.Assignments;
+import io.raftlog.broker.group.GroupCoordinator;
 import io.raftlog.broker.group.GroupOffsets.Offset;
-import io.raftlog.broker.runtime.Answer;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.v1.GroupHeartbeatResponse;
+import io.raftlog.protocol.v1.GroupInfo;
+import io.raftlog.protocol.v1.GroupMember;
+import io.raftlog.protocol.v1.GroupState;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -19,7 +19,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -35,7 +34,7 @@ class HostedGroupsProperties {
     /** Heartbeats of each member after which the assignment must be settled. */
     private static final int ROUNDS_TO_SETTLE = 6;
 
-    private record Late(UUID memberId, int epoch, Set<PartitionId> owned) {}
+    private record SentHeartbeat(UUID memberId, int epoch, Set<PartitionId> owned) {}
 
     private static final class Run {
         final SimulatedGroups groups = new SimulatedGroups(PARTITIONS);
@@ -46,12 +45,12 @@ class HostedGroupsProperties {
         /** The member that was given a partition, by partition and member epoch. */
         final Map<Map.Entry<PartitionId, Integer>, UUID> given = new HashMap<>();
 
-        final List<Late> said = new ArrayList<>();
+        final List<SentHeartbeat> sent = new ArrayList<>();
         /**
          * Members of which an old heartbeat arrived again since their last one: the coordinator may believe that they
          * revoked what they got in between.
          */
-        final Set<UUID> misquoted = new HashSet<>();
+        final Set<UUID> replayed = new HashSet<>();
 
         long next = 1;
 
@@ -68,11 +67,11 @@ class HostedGroupsProperties {
 
         void step() {
             switch (random.nextInt(12)) {
-                case 0, 1, 2, 3 -> beat(anyMember());
+                case 0, 1, 2, 3 -> heartbeat(anyMember());
                 case 4, 5, 6 -> commit(anyMember());
                 case 7 -> leave(anyMember());
                 case 8 -> groups.advance(1 + random.nextInt(SimulatedGroups.SESSION_MS));
-                case 9 -> sayAgain();
+                case 9 -> replayHeartbeat();
                 case 10 -> {
                     if (random.nextInt(4) == 0) {
                         groups.log.lose();
@@ -85,18 +84,18 @@ class HostedGroupsProperties {
             groups.run();
         }
 
-        void beat(SimulatedMember member) {
-            said.add(new Late(member.id, member.epoch, member.owned));
-            Answer<HeartbeatReply> answer = answered(member.beat());
-            misquoted.remove(member.id);
-            int asked = member.epoch;
-            member.take(answer)
+        void heartbeat(SimulatedMember member) {
+            sent.add(new SentHeartbeat(member.id, member.epoch, member.owned));
+            var response = member.heartbeat();
+            replayed.remove(member.id);
+            int requestEpoch = member.epoch;
+            member.apply(response)
                     .ifPresent(assigned -> assigned.forEach(partition -> {
                         UUID owner = given.putIfAbsent(Map.entry(partition, member.epoch), member.id);
                         assertThat(owner == null || owner.equals(member.id))
                                 .as(
-                                        "%s in epoch %d: given to %s and to %s (which asked in epoch %d)",
-                                        partition, member.epoch, owner, member.id, asked)
+                                        "%s in epoch %d: given to %s and to %s (which sent epoch %d)",
+                                        partition, member.epoch, owner, member.id, requestEpoch)
                                 .isTrue();
                         assertNoOtherMemberReads(partition, member);
                     }));
@@ -109,11 +108,11 @@ class HostedGroupsProperties {
         private void assertNoOtherMemberReads(PartitionId partition, SimulatedMember given) {
             Set<UUID> inGroup = new HashSet<>();
             groups.describe()
-                    .ifPresent(group ->
-                            group.members().forEach(member -> inGroup.add(UUID.fromString(member.memberId()))));
+                    .ifPresent(group -> group.getMembersList()
+                            .forEach(member -> inGroup.add(UUID.fromString(member.getMemberId()))));
             members.stream()
                     .filter(other -> other != given && other.owned.contains(partition))
-                    .filter(other -> !misquoted.contains(other.id))
+                    .filter(other -> !replayed.contains(other.id))
                     .forEach(other -> assertThat(inGroup)
                             .as("%s is given to %s, but member %s has it too", partition, given.id, other.id)
                             .doesNotContain(other.id));
@@ -127,19 +126,16 @@ class HostedGroupsProperties {
             if (offset < 0 || (!owns && random.nextInt(3) > 0)) {
                 return;
             }
-            var answer = groups.commit(groups.coordinator(), member.self(), partition, offset, false);
+            var response = groups.commit(member.self(), partition, offset);
             if (random.nextBoolean()) {
-                Answer<Committed> outcome = answered(answer);
-                if (outcome instanceof Answer.Given<Committed> committed
-                        && committed.value().refused().isEmpty()) {
+                if (groups.awaitRefusal(response).isEmpty() && response.join().isEmpty()) {
                     acknowledge(partition, offset);
                     assertThat(ownersOf(partition)).contains(member.id);
                 }
             } else {
-                // Not awaited: other events may happen before the answer.
-                answer.thenAccept(outcome -> {
-                    if (outcome instanceof Answer.Given<Committed> committed
-                            && committed.value().refused().isEmpty()) {
+                // Not awaited: other events may happen before the response.
+                response.thenAccept(refused -> {
+                    if (refused.isEmpty()) {
                         acknowledge(partition, offset);
                     }
                 });
@@ -156,44 +152,46 @@ class HostedGroupsProperties {
         private Set<UUID> ownersOf(int partition) {
             Set<UUID> owners = new HashSet<>();
             groups.describe()
-                    .ifPresent(group -> group.members().stream()
-                            .filter(member -> member.assigned().contains(groups.partition(partition)))
-                            .forEach(member -> owners.add(UUID.fromString(member.memberId()))));
+                    .ifPresent(group -> group.getMembersList().stream()
+                            .filter(member -> Assignments.partitions(member.getAssignedList())
+                                    .contains(groups.partition(partition)))
+                            .forEach(member -> owners.add(UUID.fromString(member.getMemberId()))));
             return owners;
         }
 
         void leave(SimulatedMember member) {
             if (member.epoch > 0) {
-                answered(groups.beat(groups.coordinator(), member.id, GroupHeartbeats.LEAVE, member.owned));
-                member.epoch = GroupHeartbeats.JOIN;
+                groups.awaitRefusal(groups.heartbeat(member.id, GroupCoordinator.LEAVE_EPOCH, member.owned));
+                member.epoch = GroupCoordinator.JOIN_EPOCH;
                 member.owned = Set.of();
             }
         }
 
         /** An old message arrives again, here or at the former leader's node. */
-        void sayAgain() {
-            if (!said.isEmpty()) {
-                Late late = said.get(random.nextInt(said.size()));
-                misquoted.add(late.memberId());
+        void replayHeartbeat() {
+            if (!sent.isEmpty()) {
+                SentHeartbeat late = sent.get(random.nextInt(sent.size()));
+                replayed.add(late.memberId());
                 // A late join creates a member that no client knows; it expires.
-                groups.beat(
+                SimulatedGroups.send(
                         random.nextBoolean() ? groups.coordinator() : groups.other(),
-                        late.epoch() == GroupHeartbeats.JOIN
-                                ? new UUID(8, late.memberId().getLeastSignificantBits())
-                                : late.memberId(),
-                        late.epoch(),
-                        late.owned());
+                        SimulatedGroups.heartbeatRequest(
+                                late.epoch() == GroupCoordinator.JOIN_EPOCH
+                                        ? new UUID(8, late.memberId().getLeastSignificantBits())
+                                        : late.memberId(),
+                                late.epoch(),
+                                late.owned()));
             }
         }
 
         void failOver() {
             groups.failOver(random.nextInt(groups.log.waiting() + 1), random.nextBoolean());
             groups.settle();
-            look();
+            checkInvariants();
         }
 
         /** Acknowledged offsets are there, and none that was seen goes back. */
-        void look() {
+        void checkInvariants() {
             Map<PartitionId, Offset> now = groups.offsets().offsets();
             acknowledged.forEach((partition, offset) -> assertThat(now).containsKey(partition));
             now.forEach((partition, offset) -> {
@@ -204,10 +202,10 @@ class HostedGroupsProperties {
             groups.describe().ifPresent(Run::eachPartitionHasOneOwner);
         }
 
-        private static void eachPartitionHasOneOwner(Description group) {
+        private static void eachPartitionHasOneOwner(GroupInfo group) {
             Set<PartitionId> owned = new HashSet<>();
-            for (ConsumerGroupInfo.Member member : group.members()) {
-                for (PartitionId partition : member.assigned()) {
+            for (GroupMember member : group.getMembersList()) {
+                for (PartitionId partition : Assignments.partitions(member.getAssignedList())) {
                     assertThat(owned.add(partition))
                             .as("%s has two owners in %s", partition, group)
                             .isTrue();
@@ -215,23 +213,17 @@ class HostedGroupsProperties {
             }
         }
 
-        private <T> Answer<T> answered(CompletableFuture<Answer<T>> answer) {
-            groups.settle();
-            assertThat(answer).isDone();
-            return answer.join();
-        }
-
         /** From here on no fault is injected. */
-        void calm() {
+        void stabilize() {
             groups.settle();
             // Members that no client knows expire in this time, the others do not.
             for (int i = 0; i < 2 * SimulatedGroups.SESSION_MS / SimulatedGroups.HEARTBEAT_MS; i++) {
-                members.forEach(this::beat);
+                members.forEach(this::heartbeat);
                 groups.advance(SimulatedGroups.HEARTBEAT_MS);
                 groups.settle();
             }
             for (int round = 0; round < ROUNDS_TO_SETTLE; round++) {
-                members.forEach(this::beat);
+                members.forEach(this::heartbeat);
             }
         }
     }
@@ -244,12 +236,12 @@ class HostedGroupsProperties {
             run.step();
             if (i % 10 == 0) {
                 run.groups.settle();
-                run.look();
+                run.checkInvariants();
             }
         }
 
         run.groups.settle();
-        run.look();
+        run.checkInvariants();
     }
 
     /** A heartbeat from before an assignment arrives after it, and is taken for the revocation. */
@@ -272,22 +264,22 @@ class HostedGroupsProperties {
         var groups = new SimulatedGroups(2);
         var owner = new SimulatedMember(groups, 1);
         var newcomer = new SimulatedMember(groups, 2);
-        assertThat(intervalAfterBeatOf(owner, groups)).isEqualTo(SimulatedGroups.HEARTBEAT_MS);
+        assertThat(intervalAfterHeartbeat(owner, groups)).isEqualTo(SimulatedGroups.HEARTBEAT_MS);
 
-        assertThat(intervalAfterBeatOf(newcomer, groups)).isLessThanOrEqualTo(SimulatedGroups.HEARTBEAT_MS / 5);
-        assertThat(intervalAfterBeatOf(newcomer, groups)).isLessThanOrEqualTo(SimulatedGroups.HEARTBEAT_MS / 5);
-        assertThat(intervalAfterBeatOf(owner, groups)).isEqualTo(SimulatedGroups.HEARTBEAT_MS);
+        assertThat(intervalAfterHeartbeat(newcomer, groups)).isLessThanOrEqualTo(SimulatedGroups.HEARTBEAT_MS / 5);
+        assertThat(intervalAfterHeartbeat(newcomer, groups)).isLessThanOrEqualTo(SimulatedGroups.HEARTBEAT_MS / 5);
+        assertThat(intervalAfterHeartbeat(owner, groups)).isEqualTo(SimulatedGroups.HEARTBEAT_MS);
         assertThat(newcomer.owned).isEmpty();
-        assertThat(intervalAfterBeatOf(owner, groups)).isEqualTo(SimulatedGroups.HEARTBEAT_MS);
-        assertThat(intervalAfterBeatOf(newcomer, groups)).isEqualTo(SimulatedGroups.HEARTBEAT_MS);
+        assertThat(intervalAfterHeartbeat(owner, groups)).isEqualTo(SimulatedGroups.HEARTBEAT_MS);
+        assertThat(intervalAfterHeartbeat(newcomer, groups)).isEqualTo(SimulatedGroups.HEARTBEAT_MS);
         assertThat(newcomer.owned).hasSize(1);
     }
 
-    private static int intervalAfterBeatOf(SimulatedMember member, SimulatedGroups groups) {
-        var answer = member.beat();
-        HeartbeatReply reply = groups.given(answer);
-        member.take(answer.join());
-        return reply.heartbeatIntervalMs();
+    private static int intervalAfterHeartbeat(SimulatedMember member, SimulatedGroups groups) {
+        var response = member.heartbeat();
+        GroupHeartbeatResponse reply = groups.await(response);
+        member.apply(response);
+        return reply.getHeartbeatIntervalMs();
     }
 
     @Property(tries = 60)
@@ -297,21 +289,21 @@ class HostedGroupsProperties {
             run.step();
         }
 
-        run.calm();
+        run.stabilize();
 
-        Description group = run.groups.describe().orElseThrow();
-        assertThat(group.state()).isEqualTo(ConsumerGroupInfo.State.STABLE);
-        assertThat(group.members()).hasSize(MEMBERS);
+        GroupInfo group = run.groups.describe().orElseThrow();
+        assertThat(group.getState()).isEqualTo(GroupState.GROUP_STATE_STABLE);
+        assertThat(group.getMembersList()).hasSize(MEMBERS);
         Set<PartitionId> owned = new HashSet<>();
         for (SimulatedMember member : run.members) {
-            assertThat(member.epoch).isEqualTo(group.epoch());
+            assertThat(member.epoch).isEqualTo(group.getGroupEpoch());
             owned.addAll(member.owned);
         }
         assertThat(owned).hasSize(PARTITIONS);
         Map<UUID, Set<PartitionId>> before = new HashMap<>();
         run.members.forEach(member -> before.put(member.id, member.owned));
-        run.members.forEach(run::beat);
+        run.members.forEach(run::heartbeat);
         run.members.forEach(member -> assertThat(member.owned).isEqualTo(before.get(member.id)));
-        assertThat(run.groups.describe().map(Description::epoch)).isEqualTo(Optional.of(group.epoch()));
+        assertThat(run.groups.describe().map(GroupInfo::getGroupEpoch)).isEqualTo(Optional.of(group.getGroupEpoch()));
     }
 }

@@ -2,7 +2,7 @@ package io.raftlog.broker.group.hosted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.group.GroupHeartbeats;
+import io.raftlog.broker.group.GroupCoordinator;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.hostile.Garbled;
 import io.raftlog.metadata.GroupLogImage;
@@ -40,12 +40,11 @@ class HostileGroupRecordsProperties {
     /** The records of two members, their commits and a reset. */
     private static final List<Kept> WRITTEN = written();
 
-    private final GroupIndex index =
-            new GroupIndex(new SnapshotRegistry(new LogContext()), member -> {}, new HeartbeatWaiters());
+    private final GroupIndex index = new GroupIndex(new SnapshotRegistry(new LogContext()), new HeartbeatWaiters());
 
     @Example
     void thereIsARecordOfEveryKind() {
-        RecordBytes bytes = new RecordBytes();
+        GroupRecordSerde bytes = new GroupRecordSerde();
 
         assertThat(WRITTEN.stream()
                         .map(kept -> bytes.read(kept.offset(), kept.record().key(), value(kept)))
@@ -91,9 +90,9 @@ class HostileGroupRecordsProperties {
             assertThat(new RebalanceHistory(index, Time.SYSTEM).history(SimulatedGroups.GROUP))
                     .isNotNull();
             assertThat(new TopicNotes(index, () -> {
-                                throw new AssertionError("not asked for");
+                                throw new AssertionError("unexpected call");
                             })
-                            .sizes(SimulatedGroups.GROUP))
+                            .partitionCounts(SimulatedGroups.GROUP))
                     .isNotNull();
             index.note(ResetNotes.key(SimulatedGroups.GROUP))
                     .ifPresent(reset -> assertThat(ResetNotes.read(reset)).isNotNull());
@@ -139,14 +138,14 @@ class HostileGroupRecordsProperties {
     private static List<Kept> written() {
         SimulatedGroups groups = new SimulatedGroups(6);
         for (int i = 1; i <= 2; i++) {
-            groups.given(groups.beat(groups.coordinator(), new UUID(5, i), GroupHeartbeats.JOIN, Set.of()));
+            groups.await(groups.heartbeat(new UUID(5, i), GroupCoordinator.JOIN_EPOCH, Set.of()));
         }
         List<Kept> records = new ArrayList<>(groups.log.image().inOrder());
         groups.advance(60_000);
         groups.settle();
-        groups.given(groups.commit(groups.coordinator(), Optional.empty(), 1, 42, false));
+        groups.await(groups.commit(Optional.empty(), 1, 42));
         records.addAll(groups.log.image().inOrder());
-        RecordBytes bytes = new RecordBytes();
+        GroupRecordSerde bytes = new GroupRecordSerde();
         CoordinatorRecord reset = GroupNote.record(
                 ResetNotes.key(SimulatedGroups.GROUP),
                 ResetNotes.note(5, List.of(new Offset(groups.partition(1), SimulatedGroups.TOPIC, 42, 3, "m"))));
@@ -163,9 +162,9 @@ class HostileGroupRecordsProperties {
     }
 
     private static ByteBuffer garbled(ByteBuffer bytes, UnaryOperator<byte[]> damage) {
-        byte[] sound = new byte[bytes.remaining()];
-        bytes.duplicate().get(sound);
-        return ByteBuffer.wrap(damage.apply(sound));
+        byte[] intact = new byte[bytes.remaining()];
+        bytes.duplicate().get(intact);
+        return ByteBuffer.wrap(damage.apply(intact));
     }
 
     @Provide

@@ -3,16 +3,13 @@ package io.raftlog.broker.group.hosted;
 import static io.raftlog.broker.group.hosted.SimulatedGroups.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.group.ConsumerGroupInfo.Cause;
-import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
-import io.raftlog.broker.group.GroupHeartbeats;
-import io.raftlog.broker.group.GroupHeartbeats.Activity;
-import io.raftlog.broker.group.GroupHeartbeats.HeartbeatReply;
-import io.raftlog.broker.group.GroupOffsets.Committed;
-import io.raftlog.broker.runtime.Answer;
-import io.raftlog.model.PartitionId;
+import io.raftlog.broker.group.GroupCoordinator;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.GroupHeartbeatRequest;
+import io.raftlog.protocol.v1.Rebalance;
+import io.raftlog.protocol.v1.RebalanceCause;
 import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Members that send heartbeats in time, but whose applications make no progress. Both partitions have an owner. */
@@ -24,38 +21,43 @@ class HungMemberTest {
     private final SimulatedMember hung = new SimulatedMember(groups, 1);
     private final SimulatedMember other = new SimulatedMember(groups, 2);
 
+    @BeforeEach
+    void setProgressTimeout() {
+        hung.progressTimeoutMs = TIMEOUT_MS;
+    }
+
     @Test
     void itsPartitionsGoToTheOthersOnceItHasMadeNoProgressForItsTimeout() {
         rounds(3, hung, other);
         assertThat(hung.owned).hasSize(1);
 
         for (int beat = 1; beat < HEARTBEATS; beat++) {
-            hung.activity = new Activity((long) beat * SimulatedGroups.HEARTBEAT_MS, TIMEOUT_MS);
+            hung.idleMs = (long) beat * SimulatedGroups.HEARTBEAT_MS;
             rounds(1, hung, other);
         }
         assertThat(hung.owned).as("just before").hasSize(1);
-        hung.activity = new Activity(TIMEOUT_MS, TIMEOUT_MS);
-        assertThat(groups.given(hung.beat()).memberEpoch()).isEqualTo(GroupHeartbeats.LEAVE);
+        hung.idleMs = TIMEOUT_MS;
+        assertThat(groups.await(hung.heartbeat()).getMemberEpoch()).isEqualTo(GroupCoordinator.LEAVE_EPOCH);
         rounds(2, other);
 
         assertThat(other.owned).hasSize(2);
-        assertThat(groups.given(groups.coordinator().history(GROUP)))
-                .extracting(Rebalance::cause)
-                .startsWith(Cause.MEMBER_WITHOUT_PROGRESS);
+        assertThat(groups.await(groups.coordinator().history(GROUP)))
+                .extracting(Rebalance::getCause)
+                .startsWith(RebalanceCause.REBALANCE_CAUSE_MEMBER_WITHOUT_PROGRESS);
     }
 
     @Test
-    void whatItCommitsAfterwardsIsRefusedAndItMayJoinAgain() {
+    void itsLaterCommitsAreRefusedAndItMayJoinAgain() {
         rounds(3, hung, other);
         int lost = hung.owned.iterator().next().partition();
-        hung.activity = new Activity(TIMEOUT_MS, TIMEOUT_MS);
-        groups.given(hung.beat());
+        hung.idleMs = TIMEOUT_MS;
+        groups.await(hung.heartbeat());
 
-        var commit = groups.commit(groups.coordinator(), hung.self(), lost, 1, false);
-        groups.settle();
-        assertThat(((Answer.Refused<Committed>) commit.join()).refusal().code()).isEqualTo(ErrorCode.UNKNOWN_MEMBER);
-        hung.activity = new Activity(0, TIMEOUT_MS);
-        hung.epoch = GroupHeartbeats.JOIN;
+        var commit = groups.commit(hung.self(), lost, 1);
+
+        assertThat(groups.awaitError(commit)).contains(ErrorCode.UNKNOWN_MEMBER);
+        hung.idleMs = 0;
+        hung.epoch = GroupCoordinator.JOIN_EPOCH;
         hung.owned = Set.of();
         rounds(4, hung, other);
 
@@ -65,33 +67,29 @@ class HungMemberTest {
     @Test
     void aLateCopyOfItsHeartbeatDoesNotRemoveItOnceItHasJoinedAgain() {
         rounds(3, hung, other);
-        int epoch = hung.epoch;
-        Set<PartitionId> owned = hung.owned;
-        Activity hangs = new Activity(TIMEOUT_MS, TIMEOUT_MS);
-        hung.activity = hangs;
-        groups.given(hung.beat());
-        hung.activity = new Activity(0, TIMEOUT_MS);
-        hung.epoch = GroupHeartbeats.JOIN;
+        hung.idleMs = TIMEOUT_MS;
+        GroupHeartbeatRequest.Builder copy = hung.request();
+        groups.await(hung.heartbeat());
+        hung.idleMs = 0;
+        hung.epoch = GroupCoordinator.JOIN_EPOCH;
         hung.owned = Set.of();
         rounds(4, hung, other);
 
-        var late = groups.beat(groups.coordinator(), hung.id, epoch, owned, hangs);
-        groups.settle();
+        var late = SimulatedGroups.send(groups.coordinator(), copy);
 
-        assertThat(((Answer.Refused<HeartbeatReply>) late.join()).refusal().code())
-                .isEqualTo(ErrorCode.STALE_MEMBER_EPOCH);
-        assertThat(groups.given(hung.beat()).memberEpoch()).isEqualTo(hung.epoch);
+        assertThat(groups.awaitError(late)).contains(ErrorCode.STALE_MEMBER_EPOCH);
+        assertThat(groups.await(hung.heartbeat()).getMemberEpoch()).isEqualTo(hung.epoch);
     }
 
     @Test
-    void itKeepsThemAsLongAsNobodyElseCouldReadThem() {
+    void theOnlyMemberKeepsItsPartitions() {
         rounds(2, hung);
-        hung.activity = new Activity(10L * TIMEOUT_MS, TIMEOUT_MS);
+        hung.idleMs = 10L * TIMEOUT_MS;
         rounds(2, hung);
         assertThat(hung.owned).hasSize(2);
 
         rounds(1, other);
-        assertThat(groups.given(hung.beat()).memberEpoch()).isEqualTo(GroupHeartbeats.LEAVE);
+        assertThat(groups.await(hung.heartbeat()).getMemberEpoch()).isEqualTo(GroupCoordinator.LEAVE_EPOCH);
         rounds(2, other);
 
         assertThat(other.owned).hasSize(2);
@@ -101,9 +99,7 @@ class HungMemberTest {
         for (int round = 0; round < count; round++) {
             groups.advance(SimulatedGroups.HEARTBEAT_MS);
             for (SimulatedMember member : members) {
-                var answer = member.beat();
-                groups.settle();
-                member.take(answer.join());
+                member.apply(member.heartbeat());
             }
         }
     }

@@ -44,7 +44,7 @@ abstract class KafkaGroupRequests {
     static final short BY_NAME = 9;
     static final short BY_ID = 10;
 
-    /** Later ones are first given an id, and join with that. */
+    /** From the next version on, a new member first gets an id and then joins again with it. */
     private static final short WITHOUT_KNOWN_MEMBER = 3;
 
     SimulatedGroups groups = new SimulatedGroups(1);
@@ -65,7 +65,7 @@ abstract class KafkaGroupRequests {
 
     void end(long producer, boolean commits) {
         groups.log.apply(TransactionChanges.decide("t" + producer, producer, (short) 0, commits, 0));
-        settled(groups.coordinator().endTransaction(producer, (short) 0, commits));
+        groups.await(groups.coordinator().endTransaction(producer, (short) 0, commits));
         long number = groups.log
                 .images
                 .transactions()
@@ -84,7 +84,7 @@ abstract class KafkaGroupRequests {
     }
 
     Errors commitInTransaction(short version, long producer, int partition, long offset) {
-        var response = settled(kafka.commitInTransaction(
+        var response = groups.await(kafka.commitInTransaction(
                 context(ApiKeys.TXN_OFFSET_COMMIT, version),
                 new TxnOffsetCommitRequestData()
                         .setTransactionalId("t" + producer)
@@ -100,7 +100,7 @@ abstract class KafkaGroupRequests {
         return Errors.forCode(response.topics().get(0).partitions().get(0).errorCode());
     }
 
-    /** Of a consumer that wants no offset that an open transaction may replace. */
+    /** The error of an offset fetch that requires stable offsets. */
     Errors errorOfOffset() {
         return Errors.forCode(offset(true).errorCode());
     }
@@ -113,7 +113,7 @@ abstract class KafkaGroupRequests {
         var request = new OffsetFetchRequestGroup()
                 .setGroupId(GROUP)
                 .setTopics(List.of(new OffsetFetchRequestTopics().setName(TOPIC).setPartitionIndexes(List.of(0))));
-        return settled(kafka.offsets(context(ApiKeys.OFFSET_FETCH, BY_NAME), request, stable));
+        return groups.await(kafka.offsets(context(ApiKeys.OFFSET_FETCH, BY_NAME), request, stable));
     }
 
     void deleteOffset() {
@@ -122,7 +122,7 @@ abstract class KafkaGroupRequests {
                 .setName(TOPIC)
                 .setPartitions(List.of(new OffsetDeleteRequestPartition().setPartitionIndex(0))));
         var request = new OffsetDeleteRequestData().setGroupId(GROUP).setTopics(topics);
-        var response = settled(kafka.deleteOffsets(context(ApiKeys.OFFSET_DELETE, (short) 0), request));
+        var response = groups.await(kafka.deleteOffsets(context(ApiKeys.OFFSET_DELETE, (short) 0), request));
         assertThat(response.errorCode()).isEqualTo(Errors.NONE.code());
     }
 
@@ -130,7 +130,7 @@ abstract class KafkaGroupRequests {
         return join(groupId, 5_000);
     }
 
-    Errors join(String groupId, long waitedMs) {
+    Errors join(String groupId, long waitMs) {
         var protocols = new JoinGroupRequestProtocolCollection();
         byte[] subscription = ConsumerProtocol.serializeSubscription(new Subscription(List.of(TOPIC)))
                 .array();
@@ -144,8 +144,8 @@ abstract class KafkaGroupRequests {
                         .setSessionTimeoutMs(10_000)
                         .setRebalanceTimeoutMs(10_000));
         groups.settle();
-        groups.advance(waitedMs);
-        return Errors.forCode(settled(joined).errorCode());
+        groups.advance(waitMs);
+        return Errors.forCode(groups.await(joined).errorCode());
     }
 
     Uuid id() {
@@ -162,7 +162,7 @@ abstract class KafkaGroupRequests {
                         .setPartitions(List.of(new OffsetCommitRequestPartition()
                                 .setPartitionIndex(partition)
                                 .setCommittedOffset(500)))));
-        var response = settled(kafka.commit(context(ApiKeys.OFFSET_COMMIT, version), request));
+        var response = groups.await(kafka.commit(context(ApiKeys.OFFSET_COMMIT, version), request));
         assertThat(response.topics()).hasSize(1);
         if (version == BY_ID) {
             assertThat(response.topics().get(0).topicId()).isEqualTo(topicId);
@@ -176,12 +176,6 @@ abstract class KafkaGroupRequests {
         OffsetFetchResponsePartitions offset = offset(false);
         assertThat(offset.errorCode()).isEqualTo(Errors.NONE.code());
         return offset.committedOffset();
-    }
-
-    <T> T settled(CompletableFuture<T> answer) {
-        groups.settle();
-        assertThat(answer).isDone();
-        return answer.join();
     }
 
     static RequestContext context(ApiKeys api, short version) {

@@ -3,6 +3,7 @@ package io.raftlog.broker.group.hosted;
 import static io.raftlog.broker.group.hosted.SimulatedGroups.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.config.GroupLimits;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What Kafka's clients ask of groups, in virtual time. */
+/** The group requests of Kafka's clients, in virtual time. */
 class KafkaGroupsTest extends KafkaGroupRequests {
     private static final long PRODUCER = 7;
 
@@ -45,12 +46,12 @@ class KafkaGroupsTest extends KafkaGroupRequests {
                 .setGroupId(SimulatedGroups.GROUP)
                 .setRetentionTimeMs(86_400_000)
                 .setTopics(List.of(new OffsetCommitRequestTopic().setName(TOPIC).setPartitions(List.of(offset))));
-        settled(kafka.commit(context(ApiKeys.OFFSET_COMMIT, (short) 3), request));
+        groups.await(kafka.commit(context(ApiKeys.OFFSET_COMMIT, (short) 3), request));
         failOver();
         var all =
                 new OffsetFetchRequestGroup().setGroupId(SimulatedGroups.GROUP).setTopics(null);
 
-        assertThat(settled(kafka.offsets(context(ApiKeys.OFFSET_FETCH, BY_ID), all, false))
+        assertThat(groups.await(kafka.offsets(context(ApiKeys.OFFSET_FETCH, BY_ID), all, false))
                         .topics())
                 .extracting(OffsetFetchResponseTopics::topicId)
                 .containsExactly(id());
@@ -61,7 +62,7 @@ class KafkaGroupsTest extends KafkaGroupRequests {
     }
 
     @Test
-    void anOffsetOfAPartitionThatIsNotThereIsRefused() {
+    void anOffsetOfAnUnknownPartitionIsRefused() {
         assertThat(commit(BY_NAME, TOPIC, Uuid.ZERO_UUID, 1)).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
     }
 
@@ -81,7 +82,7 @@ class KafkaGroupsTest extends KafkaGroupRequests {
 
     @ParameterizedTest
     @ValueSource(ints = {-1, 1})
-    void aTransactionHasNoOffsetOfAPartitionThatIsNotThere(int partition) {
+    void aTransactionalOffsetOfAnUnknownPartitionIsRefused(int partition) {
         beginTransaction(PRODUCER);
 
         assertThat(commitInTransaction(PRODUCER, partition, 700)).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
@@ -170,7 +171,7 @@ class KafkaGroupsTest extends KafkaGroupRequests {
         assertThat(errorOfOffset()).isEqualTo(Errors.NONE);
     }
 
-    /** A node may have looked at the transactions before they changed. */
+    /** A node may write a marker based on an outdated view of the transactions. */
     @Test
     void anEndThatArrivesLateDoesNotEndTheNextTransaction() {
         assertThat(commit(BY_NAME, TOPIC, Uuid.ZERO_UUID, 0)).isEqualTo(Errors.NONE);
@@ -188,10 +189,10 @@ class KafkaGroupsTest extends KafkaGroupRequests {
         assertThat(committed()).isEqualTo(700);
     }
 
-    /** The next one may have accepted commits that it does not know of. */
+    /** Its successor may have accepted commits. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aCoordinatorThatDoesNotKnowThatItWasReplacedTellsNoOffsets(boolean stable) {
+    void aDeposedCoordinatorReturnsNoOffsets(boolean stable) {
         assertThat(commit(BY_NAME, TOPIC, Uuid.ZERO_UUID, 0)).isEqualTo(Errors.NONE);
 
         groups.failOver(Integer.MAX_VALUE, false);
@@ -206,7 +207,7 @@ class KafkaGroupsTest extends KafkaGroupRequests {
     }
 
     @Test
-    void aMemberWhoseCoordinatorClosesUnderItsRequestLooksForTheNextOne() {
+    void aRequestToAClosedCoordinatorFailsWithNotCoordinator() {
         assertThat(KafkaGroups.error(new CompletionException(new RejectedExecutionException("closed"))))
                 .isEqualTo(Errors.NOT_COORDINATOR);
     }

@@ -5,10 +5,10 @@ import static io.raftlog.broker.group.hosted.SimulatedGroups.SESSION_MS;
 import static io.raftlog.broker.group.hosted.SimulatedGroups.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.group.ConsumerGroupInfo.Member;
-import io.raftlog.broker.group.GroupHeartbeats;
-import io.raftlog.broker.group.GroupHeartbeats.HeartbeatReply;
+import io.raftlog.broker.group.GroupCoordinator;
 import io.raftlog.metadata.Commands;
+import io.raftlog.protocol.v1.GroupHeartbeatResponse;
+import io.raftlog.protocol.v1.GroupMember;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +31,7 @@ class MemberSessionsTest extends KafkaGroupRequests {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void eachMemberExpiresAfterItsOwnTimeout(boolean failover) {
-        assertThat(joinWithSdk().heartbeatIntervalMs()).isEqualTo(SimulatedGroups.HEARTBEAT_MS);
+        assertThat(joinWithSdk().getHeartbeatIntervalMs()).isEqualTo(SimulatedGroups.HEARTBEAT_MS);
         assertThat(joinWithKafka().heartbeatIntervalMs()).isEqualTo(5_000);
         if (failover) {
             failOver();
@@ -47,7 +47,7 @@ class MemberSessionsTest extends KafkaGroupRequests {
     @ValueSource(booleans = {false, true})
     void aGroupsOwnTimeoutHoldsForBoth(boolean failover) {
         configure(Map.of("consumer.session.timeout.ms", "50000", "consumer.heartbeat.interval.ms", " 7000"), Set.of());
-        assertThat(joinWithSdk().sessionTimeoutMs()).isEqualTo(50_000);
+        assertThat(joinWithSdk().getSessionTimeoutMs()).isEqualTo(50_000);
         assertThat(joinWithKafka().heartbeatIntervalMs()).isEqualTo(7_000);
         if (failover) {
             failOver();
@@ -57,19 +57,19 @@ class MemberSessionsTest extends KafkaGroupRequests {
         assertThat(membersAfter(1)).isEmpty();
 
         configure(Map.of(), Set.of("consumer.session.timeout.ms"));
-        assertThat(joinWithSdk().sessionTimeoutMs()).isEqualTo(SESSION_MS);
+        assertThat(joinWithSdk().getSessionTimeoutMs()).isEqualTo(SESSION_MS);
     }
 
     @Test
-    void aMemberIsNotWokenForAnAssignmentThatItsGroupPutsOff() {
+    void aMemberIsNotWokenForADelayedAssignment() {
         configure(Map.of("consumer.assignment.interval.ms", "4000"), Set.of());
         joinWithSdk();
         joinWithKafka();
 
-        var news = groups.coordinator().news(GROUP, UUID.fromString(SDK), Duration.ofHours(1));
+        var poll = groups.coordinator().awaitAssignmentChange(GROUP, UUID.fromString(SDK), Duration.ofHours(1));
         groups.settle();
 
-        assertThat(news).isNotDone();
+        assertThat(poll).isNotDone();
     }
 
     private void configure(Map<String, String> set, Set<String> unset) {
@@ -77,12 +77,12 @@ class MemberSessionsTest extends KafkaGroupRequests {
         groups.settle();
     }
 
-    private HeartbeatReply joinWithSdk() {
-        return groups.given(groups.beat(groups.coordinator(), UUID.fromString(SDK), GroupHeartbeats.JOIN, Set.of()));
+    private GroupHeartbeatResponse joinWithSdk() {
+        return groups.await(groups.heartbeat(UUID.fromString(SDK), GroupCoordinator.JOIN_EPOCH, Set.of()));
     }
 
     private ConsumerGroupHeartbeatResponseData joinWithKafka() {
-        return settled(kafka.consumerHeartbeat(
+        return groups.await(kafka.consumerHeartbeat(
                 context(ApiKeys.CONSUMER_GROUP_HEARTBEAT, (short) 1),
                 new ConsumerGroupHeartbeatRequestData()
                         .setGroupId(GROUP)
@@ -95,8 +95,8 @@ class MemberSessionsTest extends KafkaGroupRequests {
     private List<String> membersAfter(long ms) {
         groups.advance(ms);
         groups.settle();
-        return groups.describe().orElseThrow().members().stream()
-                .map(Member::memberId)
+        return groups.describe().orElseThrow().getMembersList().stream()
+                .map(GroupMember::getMemberId)
                 .toList();
     }
 }

@@ -4,17 +4,14 @@ import static io.raftlog.broker.group.hosted.SimulatedGroups.GROUP;
 import static io.raftlog.broker.group.hosted.SimulatedGroups.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.group.GroupOffsets.Commit;
-import io.raftlog.broker.group.GroupOffsets.Committed;
+import io.raftlog.broker.config.GroupLimits;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.GroupOffsets.PastReset;
-import io.raftlog.broker.group.GroupOffsets.Reset;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Offsets are deleted with their topic, whenever that happens. The limit here is one offset. */
@@ -39,7 +36,7 @@ class OrphanedGroupRecordsTest {
     }
 
     @Test
-    void aCoordinatorThatEndsBeforeItHasWrittenDownADeletionLeavesItToTheNext() {
+    void theNextCoordinatorCompletesAnUncommittedDeletion() {
         commits(deleted, TOPIC);
 
         groups.log.deleteTopic(TOPIC);
@@ -51,7 +48,7 @@ class OrphanedGroupRecordsTest {
     }
 
     @Test
-    void aDeletionThatIsLostOnItsWayIsWrittenDownAgain() {
+    void aLostDeletionIsRetried() {
         commits(deleted, TOPIC);
 
         groups.log.deleteTopic(TOPIC);
@@ -83,7 +80,7 @@ class OrphanedGroupRecordsTest {
         groups.log.deleteTopic(TOPIC);
         groups.settle();
 
-        Map<PartitionId, Refusal> refused = commit(groups, deleted, TOPIC).refused();
+        Map<PartitionId, Refusal> refused = commit(groups, deleted, TOPIC);
 
         assertThat(refused).containsOnlyKeys(deleted);
         assertThat(refused.values()).extracting(Refusal::code).containsExactly(ErrorCode.UNKNOWN_TOPIC);
@@ -91,21 +88,22 @@ class OrphanedGroupRecordsTest {
     }
 
     @Test
-    void takingAResetBackBringsNoOffsetOfADeletedTopicBack() {
+    void anUndoRestoresNoOffsetOfADeletedTopic() {
         SimulatedGroups roomForTwo = new SimulatedGroups(1, new GroupLimits(ALL, ALL, 2));
         PartitionId second = roomForTwo.log.createTopic("u", 1);
         PartitionId third = roomForTwo.log.createTopic("v", 1);
         commits(roomForTwo, deleted, TOPIC);
         commits(roomForTwo, second, "u");
         Offset to = new Offset(deleted, TOPIC, 2, -1, "");
-        roomForTwo.given(roomForTwo.coordinator().reset(new Reset(GROUP, List.of(to), SimulatedGroups.ORIGIN)));
-        PastReset reset = roomForTwo.given(roomForTwo.coordinator().lastReset(GROUP));
+        roomForTwo.await(roomForTwo.coordinator().reset(GROUP, List.of(to)));
+        PastReset reset = roomForTwo.await(roomForTwo.coordinator().lastReset(GROUP));
         roomForTwo.log.deleteTopic(TOPIC);
         roomForTwo.settle();
 
-        Committed undone = roomForTwo.given(roomForTwo.coordinator().undo(GROUP, reset));
+        Map<PartitionId, Refusal> undone =
+                roomForTwo.await(roomForTwo.coordinator().undo(GROUP, reset));
 
-        assertThat(undone.refused()).containsOnlyKeys(deleted);
+        assertThat(undone).containsOnlyKeys(deleted);
         commits(roomForTwo, third, "v");
         assertThat(roomForTwo.offsets().offsets()).containsOnlyKeys(second, third);
     }
@@ -115,17 +113,11 @@ class OrphanedGroupRecordsTest {
     }
 
     private static void commits(SimulatedGroups groups, PartitionId partition, String topic) {
-        assertThat(commit(groups, partition, topic).refused()).isEmpty();
+        assertThat(commit(groups, partition, topic)).isEmpty();
     }
 
-    private static Committed commit(SimulatedGroups groups, PartitionId partition, String topic) {
+    private static Map<PartitionId, Refusal> commit(SimulatedGroups groups, PartitionId partition, String topic) {
         groups.settle();
-        return groups.given(groups.coordinator()
-                .commit(new Commit(
-                        GROUP,
-                        Optional.empty(),
-                        SimulatedGroups.ORIGIN,
-                        List.of(new Offset(partition, topic, 5, -1, "")),
-                        false)));
+        return groups.await(groups.commit(GROUP, List.of(new Offset(partition, topic, 5, -1, ""))));
     }
 }

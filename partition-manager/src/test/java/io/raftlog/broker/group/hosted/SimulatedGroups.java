@@ -1,23 +1,43 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.broker.group.ConsumerGroupInfo.Description;
-import io.raftlog.broker.group.GroupHeartbeats;
-import io.raftlog.broker.group.GroupHeartbeats.Activity;
-import io.raftlog.broker.group.GroupHeartbeats.Heartbeat;
-import io.raftlog.broker.group.GroupHeartbeats.HeartbeatReply;
-import io.raftlog.broker.group.GroupHeartbeats.MemberEpoch;
-import io.raftlog.broker.group.GroupHeartbeats.Origin;
-import io.raftlog.broker.group.GroupHeartbeats.Subscription;
-import io.raftlog.broker.group.GroupOffsets.AllOffsets;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.broker.api.GroupHandler;
+import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.cluster.MetadataGroup;
+import io.raftlog.broker.config.GroupLimits;
+import io.raftlog.broker.config.GroupSettings;
+import io.raftlog.broker.config.TransactionLimits;
+import io.raftlog.broker.group.GroupCoordinator;
+import io.raftlog.broker.group.GroupOffsets;
 import io.raftlog.broker.group.GroupOffsets.Commit;
-import io.raftlog.broker.group.GroupOffsets.Committed;
+import io.raftlog.broker.group.GroupOffsets.MemberEpoch;
 import io.raftlog.broker.group.GroupOffsets.Offset;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.group.LeaderQueries;
+import io.raftlog.broker.runtime.Protos;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.broker.runtime.RequestTimer;
+import io.raftlog.broker.transaction.TransactionCommands;
+import io.raftlog.broker.transaction.TransactionCoordinator;
+import io.raftlog.broker.transaction.TransactionGate;
+import io.raftlog.common.Futures;
 import io.raftlog.metadata.GroupLog;
 import io.raftlog.metadata.MemoryGroupLog;
+import io.raftlog.metadata.MetadataReply;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.GroupHeartbeatRequest;
+import io.raftlog.protocol.v1.GroupHeartbeatResponse;
+import io.raftlog.protocol.v1.GroupInfo;
+import io.raftlog.protocol.v1.OwnedPartitions;
+import io.raftlog.protocol.v1.Subscription;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -38,7 +58,6 @@ final class SimulatedGroups {
     static final int SESSION_MS = 5_000;
     static final int HEARTBEAT_MS = 1_000;
     static final Duration RETENTION = Duration.ofHours(1);
-    static final Origin ORIGIN = new Origin("test", InetAddress.getLoopbackAddress());
 
     final VirtualEnvironment world = new VirtualEnvironment();
     final MemoryGroupLog log = new MemoryGroupLog();
@@ -115,62 +134,108 @@ final class SimulatedGroups {
     }
 
     /** The other node becomes the leader. The former one may learn of it, or still believe that it leads. */
-    void failOver(int survivors, boolean formerHears) {
-        GroupLog begun = log.failOver(survivors);
+    void failOver(int survivors, boolean formerIsNotified) {
+        GroupLog leaderLog = log.failOver(survivors);
         HostedGroups former = coordinator();
         leader = 1 - leader;
-        if (formerHears) {
+        if (formerIsNotified) {
             former.ended();
         }
-        // A new leader is first told that it was not one.
+        // As in a real node, ended() precedes began().
         coordinator().ended();
-        coordinator().began(begun);
+        coordinator().began(leaderLog);
         run();
     }
 
-    CompletableFuture<Answer<Committed>> commit(
-            HostedGroups node, Optional<MemberEpoch> member, int partition, long offset, boolean rewind) {
-        return node.commit(new Commit(
-                GROUP, member, ORIGIN, List.of(new Offset(partition(partition), TOPIC, offset, -1, "")), rewind));
+    /** The handler in front of the current coordinator. Its proposals are applied immediately, and it has no timeouts. */
+    GroupHandler handler(LeaderQueries leaders) {
+        MetadataGroup direct = new MetadataGroup() {
+            @Override
+            public CompletableFuture<MetadataReply> propose(Command command) {
+                return CompletableFuture.completedFuture(log.apply(command));
+            }
+
+            @Override
+            public int leaderId() {
+                return 1;
+            }
+        };
+        RequestTimer never = (delay, action) -> () -> {};
+        InstantSource clock = () -> Instant.ofEpochMilli(world.nowMs());
+        var commands = new TransactionCommands(direct);
+        var transactions = new TransactionCoordinator(
+                commands,
+                new TransactionGate(log.images, commands, never, Runnable::run, clock),
+                log.images,
+                new TransactionLimits(Duration.ofHours(1), Duration.ofDays(7), 1 << 20),
+                () -> CompletableFuture.completedFuture(1_000L),
+                clock);
+        var metadata = new MetadataAccess(direct, log.images, Duration.ZERO, never, Runnable::run);
+        return new GroupHandler(
+                1, coordinator(), transactions, metadata, leaders, coordinator().settings(), () -> 0);
     }
 
-    CompletableFuture<Answer<HeartbeatReply>> beat(
-            HostedGroups node, UUID memberId, int epoch, Set<PartitionId> owned) {
-        return beat(node, memberId, epoch, owned, Activity.UNKNOWN);
+    Offset offset(int partition, long offset) {
+        return new Offset(partition(partition), TOPIC, offset, -1, "");
     }
 
-    CompletableFuture<Answer<HeartbeatReply>> beat(
-            HostedGroups node, UUID memberId, int epoch, Set<PartitionId> owned, Activity activity) {
-        boolean joins = epoch == GroupHeartbeats.JOIN;
-        return node.heartbeat(new Heartbeat(
-                GROUP,
-                memberId,
-                epoch,
-                "",
-                ORIGIN,
-                joins ? 60_000 : 0,
-                joins ? Optional.of(new Subscription(List.of(TOPIC), "")) : Optional.empty(),
-                Optional.of(joins ? Set.of() : owned),
-                List.of(),
-                activity));
+    CompletableFuture<Map<PartitionId, Refusal>> commit(Optional<MemberEpoch> member, int partition, long offset) {
+        return coordinator()
+                .commit(new Commit(GROUP, member, List.of(offset(partition, offset)), false, Optional.empty()));
+    }
+
+    /** A commit of a caller that is not a member. */
+    CompletableFuture<Map<PartitionId, Refusal>> commit(String groupId, List<Offset> offsets) {
+        return coordinator().commit(new Commit(groupId, Optional.empty(), offsets, false, Optional.empty()));
+    }
+
+    CompletableFuture<GroupHeartbeatResponse> heartbeat(UUID memberId, int epoch, Set<PartitionId> owned) {
+        return send(coordinator(), heartbeatRequest(memberId, epoch, owned));
+    }
+
+    static CompletableFuture<GroupHeartbeatResponse> send(HostedGroups node, GroupHeartbeatRequest.Builder request) {
+        return node.heartbeat(request.build(), InetAddress.getLoopbackAddress());
+    }
+
+    static GroupHeartbeatRequest.Builder heartbeatRequest(UUID memberId, int epoch, Set<PartitionId> owned) {
+        var request = GroupHeartbeatRequest.newBuilder()
+                .setGroupId(GROUP)
+                .setMemberId(ByteStrings.of(memberId))
+                .setMemberEpoch(epoch)
+                .setClientId("test");
+        return epoch == GroupCoordinator.JOIN_EPOCH
+                ? request.setRebalanceTimeoutMs(60_000)
+                        .setSubscription(Subscription.newBuilder().addTopics(TOPIC))
+                        .setOwned(OwnedPartitions.getDefaultInstance())
+                : request.setOwned(OwnedPartitions.newBuilder()
+                        .addAllPartitions(
+                                owned.stream().map(Protos::partitionId).toList()));
     }
 
     /** The committed offsets, as a working coordinator returns them. */
-    AllOffsets offsets() {
-        return given(coordinator().offsets(GROUP, Optional.empty()));
+    GroupOffsets offsets() {
+        return await(coordinator().offsets(GROUP, Optional.empty()));
     }
 
-    Optional<Description> describe() {
-        CompletableFuture<Answer<Description>> answer = coordinator().describe(GROUP);
-        settle();
-        return answer.join() instanceof Answer.Given<Description> given ? Optional.of(given.value()) : Optional.empty();
+    Optional<GroupInfo> describe() {
+        CompletableFuture<GroupInfo> response = coordinator().describe(GROUP);
+        return awaitRefusal(response).isPresent() ? Optional.empty() : Optional.of(response.join());
     }
 
-    <T> T given(CompletableFuture<Answer<T>> answer) {
+    /** Settles, and returns the result of a request that must have succeeded. */
+    <T> T await(CompletableFuture<T> response) {
         settle();
-        if (answer.join() instanceof Answer.Given<T> given) {
-            return given.value();
-        }
-        throw new AssertionError(answer.join());
+        assertThat(response).isDone();
+        return response.join();
+    }
+
+    /** Settles, and returns why a request was refused; empty if it succeeded. */
+    Optional<Refusal> awaitRefusal(CompletableFuture<?> response) {
+        return await(response.handle((result, failure) ->
+                Optional.ofNullable(failure).map(error -> ((RequestException) Futures.cause(error)).refusal())));
+    }
+
+    Optional<ErrorCode> awaitError(CompletableFuture<?> response) {
+        return awaitRefusal(response).map(Refusal::code);
     }
 }

@@ -1,26 +1,28 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.broker.group.GroupHeartbeats;
-import io.raftlog.broker.group.GroupHeartbeats.Activity;
-import io.raftlog.broker.group.GroupHeartbeats.HeartbeatReply;
-import io.raftlog.broker.group.GroupHeartbeats.MemberEpoch;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.group.Assignments;
+import io.raftlog.broker.group.GroupCoordinator;
+import io.raftlog.broker.group.GroupOffsets.MemberEpoch;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.GroupHeartbeatRequest;
+import io.raftlog.protocol.v1.GroupHeartbeatResponse;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * A member that follows its assignment: takes its partitions, revokes all others, and joins again when it is fenced.
- */
+/** A member that follows its assignment, and joins again when it is fenced. */
 final class SimulatedMember {
+    private static final Set<ErrorCode> FENCED =
+            Set.of(ErrorCode.UNKNOWN_MEMBER, ErrorCode.STALE_MEMBER_EPOCH, ErrorCode.UNKNOWN_GROUP);
+
     final UUID id;
-    int epoch = GroupHeartbeats.JOIN;
+    int epoch = GroupCoordinator.JOIN_EPOCH;
     Set<PartitionId> owned = Set.of();
-    Activity activity = Activity.UNKNOWN;
+    long idleMs;
+    long progressTimeoutMs;
     private final SimulatedGroups groups;
 
     SimulatedMember(SimulatedGroups groups, long number) {
@@ -32,29 +34,36 @@ final class SimulatedMember {
         return Optional.of(new MemberEpoch(id, Math.max(epoch, 0)));
     }
 
-    CompletableFuture<Answer<HeartbeatReply>> beat() {
-        return groups.beat(groups.coordinator(), id, epoch, owned, activity);
+    GroupHeartbeatRequest.Builder request() {
+        return SimulatedGroups.heartbeatRequest(id, epoch, owned)
+                .setIdleMs(idleMs)
+                .setProgressTimeoutMs(progressTimeoutMs);
     }
 
-    /** Waits to be told to send a heartbeat early. */
-    CompletableFuture<Answer<Boolean>> news() {
-        return groups.coordinator().news(SimulatedGroups.GROUP, id, Duration.ofHours(1));
+    CompletableFuture<GroupHeartbeatResponse> heartbeat() {
+        return SimulatedGroups.send(groups.coordinator(), request());
     }
 
-    /** Handles the answer to its last heartbeat; empty if the assignment is unchanged. */
-    Optional<Set<PartitionId>> take(Answer<HeartbeatReply> answer) {
-        if (answer instanceof Answer.Given<HeartbeatReply> given) {
-            epoch = Math.max(0, given.value().memberEpoch());
-            given.value().assignment().ifPresent(assigned -> owned = assigned);
-            return given.value().assignment();
-        }
-        ErrorCode code = ((Answer.Refused<HeartbeatReply>) answer).refusal().code();
-        if (code == ErrorCode.UNKNOWN_MEMBER
-                || code == ErrorCode.STALE_MEMBER_EPOCH
-                || code == ErrorCode.UNKNOWN_GROUP) {
-            epoch = GroupHeartbeats.JOIN;
+    CompletableFuture<Boolean> awaitAssignmentChange() {
+        return groups.coordinator().awaitAssignmentChange(SimulatedGroups.GROUP, id, Duration.ofHours(1));
+    }
+
+    /** Waits for the response to a heartbeat and applies it. Returns the new assignment, if there is one. */
+    Optional<Set<PartitionId>> apply(CompletableFuture<GroupHeartbeatResponse> pending) {
+        Optional<ErrorCode> error = groups.awaitError(pending);
+        if (error.filter(FENCED::contains).isPresent()) {
+            epoch = GroupCoordinator.JOIN_EPOCH;
             owned = Set.of();
         }
-        return Optional.empty();
+        if (error.isPresent()) {
+            return Optional.empty();
+        }
+        GroupHeartbeatResponse response = pending.join();
+        epoch = Math.max(0, response.getMemberEpoch());
+        if (!response.hasAssignment()) {
+            return Optional.empty();
+        }
+        owned = Assignments.partitions(response.getAssignment().getTopicsList());
+        return Optional.of(owned);
     }
 }

@@ -4,14 +4,14 @@ import static io.raftlog.broker.group.hosted.SimulatedGroups.GROUP;
 import static io.raftlog.broker.group.hosted.SimulatedGroups.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.group.ConsumerGroupInfo.Cause;
-import io.raftlog.broker.group.ConsumerGroupInfo.Listed;
-import io.raftlog.broker.group.ConsumerGroupInfo.Rebalance;
-import io.raftlog.broker.group.ConsumerGroupInfo.State;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.group.Assignments;
 import io.raftlog.metadata.Commands;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.GroupState;
+import io.raftlog.protocol.v1.ListedGroup;
+import io.raftlog.protocol.v1.Rebalance;
+import io.raftlog.protocol.v1.RebalanceCause;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,8 +34,14 @@ class StreamsGroupsTest extends KafkaGroupRequests {
         PartitionId repartition = start();
 
         for (int coordinator = 0; coordinator < 2; coordinator++) {
-            assertThat(groups.given(groups.coordinator().list())).containsExactly(new Listed(GROUP, State.STABLE, 1));
-            assertThat(groups.describe().orElseThrow().members().get(0).assigned())
+            assertThat(groups.await(groups.coordinator().list()))
+                    .containsExactly(ListedGroup.newBuilder()
+                            .setGroupId(GROUP)
+                            .setState(GroupState.GROUP_STATE_STABLE)
+                            .setMembers(1)
+                            .build());
+            assertThat(Assignments.partitions(
+                            groups.describe().orElseThrow().getMembers(0).getAssignedList()))
                     .containsExactlyInAnyOrder(groups.partition(0), repartition);
             failOver();
         }
@@ -45,21 +51,21 @@ class StreamsGroupsTest extends KafkaGroupRequests {
     void itsOffsetsAreNotMovedFromOutsideWhileItHasMembers() {
         start();
 
-        var commit = groups.commit(groups.coordinator(), Optional.empty(), 0, 5, true);
+        var commit = groups.commit(Optional.empty(), 0, 5);
 
-        assertThat(((Answer.Refused<?>) settled(commit)).refusal().code()).isEqualTo(ErrorCode.GROUP_NOT_EMPTY);
+        assertThat(groups.awaitError(commit)).contains(ErrorCode.GROUP_NOT_EMPTY);
     }
 
     @Test
     void itsHistoryIsKeptAndGoesWithIt() {
         start();
         heartbeat(new StreamsGroupHeartbeatRequestData().setMemberEpoch(-1));
-        assertThat(groups.given(groups.coordinator().history(GROUP)))
-                .extracting(Rebalance::cause)
-                .startsWith(Cause.MEMBER_LEFT)
-                .endsWith(Cause.MEMBER_JOINED);
+        assertThat(groups.await(groups.coordinator().history(GROUP)))
+                .extracting(Rebalance::getCause)
+                .startsWith(RebalanceCause.REBALANCE_CAUSE_MEMBER_LEFT)
+                .endsWith(RebalanceCause.REBALANCE_CAUSE_MEMBER_JOINED);
 
-        groups.given(groups.coordinator().delete(GROUP));
+        groups.await(groups.coordinator().delete(GROUP));
 
         assertThat(groups.log.image().records()).isEmpty();
     }
@@ -92,7 +98,7 @@ class StreamsGroupsTest extends KafkaGroupRequests {
     }
 
     private StreamsGroupHeartbeatResult heartbeat(StreamsGroupHeartbeatRequestData request) {
-        var result = settled(kafka.streamsHeartbeat(
+        var result = groups.await(kafka.streamsHeartbeat(
                 context(ApiKeys.STREAMS_GROUP_HEARTBEAT, (short) 0),
                 request.setGroupId(GROUP).setMemberId("member")));
         assertThat(Errors.forCode(result.data().errorCode())).isEqualTo(Errors.NONE);

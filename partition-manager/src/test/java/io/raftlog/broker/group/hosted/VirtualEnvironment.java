@@ -16,22 +16,22 @@ import org.apache.kafka.server.util.timer.Timer;
 import org.apache.kafka.server.util.timer.TimerTask;
 import org.apache.kafka.server.util.timer.TimerTaskEntry;
 
-/** A clock that only advances when told to, and executors that queue their tasks. */
+/** A clock that advances only explicitly, and executors that queue their tasks. */
 final class VirtualEnvironment {
     private long nowMs = 1_000_000;
-    private final List<Alarms> alarms = new ArrayList<>();
-    private final List<Events> events = new ArrayList<>();
+    private final List<VirtualTimer> timers = new ArrayList<>();
+    private final List<EventQueue> events = new ArrayList<>();
 
     /** Run before each start of a coordinator, which fails with what this throws. */
     Runnable onOpen = () -> {};
 
     CoordinatorThreads open() {
         onOpen.run();
-        Alarms timer = new Alarms();
-        Events processor = new Events();
-        alarms.add(timer);
+        VirtualTimer timer = new VirtualTimer();
+        EventQueue processor = new EventQueue();
+        timers.add(timer);
         events.add(processor);
-        return new CoordinatorThreads(new Clock(), timer, processor, new Inline());
+        return new CoordinatorThreads(new Clock(), timer, processor, new DirectExecutor());
     }
 
     long nowMs() {
@@ -40,17 +40,17 @@ final class VirtualEnvironment {
 
     /** Runs one queued task; false if there is none. */
     boolean step() {
-        alarms.removeIf(timer -> timer.closed);
+        timers.removeIf(timer -> timer.closed);
         events.removeIf(processor -> processor.closed);
-        for (Events processor : List.copyOf(events)) {
+        for (EventQueue processor : List.copyOf(events)) {
             CoordinatorEvent next = processor.waiting.poll();
             if (next != null) {
                 next.run();
                 return true;
             }
         }
-        for (Alarms timer : List.copyOf(alarms)) {
-            if (timer.ring()) {
+        for (VirtualTimer timer : List.copyOf(timers)) {
+            if (timer.fireNext()) {
                 return true;
             }
         }
@@ -83,7 +83,7 @@ final class VirtualEnvironment {
         }
     }
 
-    private final class Alarms implements Timer {
+    private final class VirtualTimer implements Timer {
         private final List<TimerTaskEntry> entries = new ArrayList<>();
         private boolean closed;
 
@@ -92,7 +92,7 @@ final class VirtualEnvironment {
             entries.add(new TimerTaskEntry(task, nowMs + task.delayMs));
         }
 
-        boolean ring() {
+        boolean fireNext() {
             entries.removeIf(TimerTaskEntry::cancelled);
             for (TimerTaskEntry entry : entries) {
                 if (entry.expirationMs <= nowMs) {
@@ -120,7 +120,7 @@ final class VirtualEnvironment {
         }
     }
 
-    private static final class Events implements CoordinatorEventProcessor {
+    private static final class EventQueue implements CoordinatorEventProcessor {
         private final Deque<CoordinatorEvent> waiting = new ArrayDeque<>();
         private boolean closed;
 
@@ -151,7 +151,7 @@ final class VirtualEnvironment {
         }
     }
 
-    private static final class Inline extends AbstractExecutorService implements ExecutorService {
+    private static final class DirectExecutor extends AbstractExecutorService implements ExecutorService {
         private boolean closed;
 
         @Override

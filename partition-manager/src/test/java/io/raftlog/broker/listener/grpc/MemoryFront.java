@@ -3,10 +3,14 @@ package io.raftlog.broker.listener.grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.raftlog.broker.api.AlterTopicHandler;
+import io.raftlog.broker.api.Api;
+import io.raftlog.broker.api.Authorizer;
 import io.raftlog.broker.api.ClusterLevelHandler;
 import io.raftlog.broker.api.CompactionHandler;
 import io.raftlog.broker.api.CreateTopicHandler;
 import io.raftlog.broker.api.DeleteTopicHandler;
+import io.raftlog.broker.api.GroupHandler;
+import io.raftlog.broker.api.GroupHandlers;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.api.InitProducerHandler;
 import io.raftlog.broker.api.ListOffsetsHandler;
@@ -16,24 +20,22 @@ import io.raftlog.broker.api.MemoryPartition;
 import io.raftlog.broker.api.MetadataHandler;
 import io.raftlog.broker.api.NodeStatusHandler;
 import io.raftlog.broker.api.QuorumHandler;
+import io.raftlog.broker.api.TransactionHandler;
 import io.raftlog.broker.api.TrimHandler;
 import io.raftlog.broker.cluster.NodeLevels;
 import io.raftlog.broker.cluster.liveness.PartitionLeaders;
 import io.raftlog.broker.cluster.liveness.PeerLinks;
 import io.raftlog.broker.cluster.liveness.PreVoteResponse;
+import io.raftlog.broker.config.GroupLimits;
+import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.config.TransactionLimits;
-import io.raftlog.broker.group.CoordinatorAccess;
-import io.raftlog.broker.group.GroupConsumptionRate;
-import io.raftlog.broker.group.GroupHandlers;
-import io.raftlog.broker.group.hosted.GroupLimits;
-import io.raftlog.broker.group.hosted.GroupSettings;
 import io.raftlog.broker.group.hosted.HostedGroups;
+import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.transaction.TransactionCommands;
+import io.raftlog.broker.transaction.TransactionCoordinator;
 import io.raftlog.broker.transaction.TransactionGate;
-import io.raftlog.broker.transaction.TransactionHandlers;
-import io.raftlog.broker.transaction.TransactionRequestHandler;
 import io.raftlog.log.Throttle;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.RegisteredTopic;
@@ -168,30 +170,27 @@ final class MemoryFront implements AutoCloseable {
     }
 
     private GroupHandlers groupHandlers() {
-        return GroupHandlers.create(
-                new CoordinatorAccess(MemoryNode.NODE, groups, node.metadata, node.gate),
-                GROUP_SETTINGS,
-                new GrpcLeaderQueries(
-                        MemoryNode.NODE,
-                        node.metadata::image,
-                        PeerRoutes.DIRECT,
-                        new ListOffsetsHandler(node.routing, node.gate, DEADLINE, Runnable::run),
-                        node.fetch(1 << 20),
-                        node),
-                new GroupConsumptionRate(() -> 0),
-                new TransactionRequestHandler(
-                        transactions(),
-                        new InitProducerHandler(MemoryNode.NODE, node.metadata, node.gate),
-                        InstantSource.system()));
-    }
-
-    private TransactionHandlers transactions() {
-        TransactionCommands commands = new TransactionCommands(node);
-        LatestMetadata images = new LatestMetadata();
-        return new TransactionHandlers(
+        var commands = new TransactionCommands(node);
+        var images = new LatestMetadata();
+        var producerIds = new InitProducerHandler(MemoryNode.NODE, node.metadata, node.gate);
+        var transactions = new TransactionCoordinator(
                 commands,
                 new TransactionGate(images, commands, node, Runnable::run, InstantSource.system()),
                 images,
-                new TransactionLimits(Duration.ofHours(1), Duration.ofDays(7), 1 << 20));
+                new TransactionLimits(Duration.ofHours(1), Duration.ofDays(7), 1 << 20),
+                () -> producerIds.handle().thenApply(Answer::orThrow),
+                InstantSource.system());
+        var leaders = new GrpcLeaderQueries(
+                MemoryNode.NODE,
+                node.metadata::image,
+                PeerRoutes.DIRECT,
+                new ListOffsetsHandler(node.routing, node.gate, DEADLINE, Runnable::run),
+                node.fetch(1 << 20),
+                node);
+        return new GroupHandlers(
+                new Api(Authorizer.ALLOW_ALL, node.gate, NodeMeter.NONE),
+                new GroupHandler(
+                        MemoryNode.NODE, groups, transactions, node.metadata, leaders, GROUP_SETTINGS, () -> 0),
+                new TransactionHandler(transactions, groups::epoch, node.metadata, InstantSource.system()));
     }
 }

@@ -72,6 +72,7 @@ final class MemoryBackend {
                 liveness,
                 node,
                 Runnable::run,
+                null,
                 null);
     }
 

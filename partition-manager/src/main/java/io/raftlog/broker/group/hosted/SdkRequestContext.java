@@ -1,6 +1,5 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.broker.group.GroupHeartbeats.Origin;
 import java.net.InetAddress;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -8,11 +7,17 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 
 /**
- * The caller of a request, as the library needs it.
+ * The request context that the library needs, for requests that did not arrive in Kafka's protocol.
  *
  * <p>Immutable.
  */
-record RequestOrigin(Origin origin, ApiKeys request) implements AuthorizableRequestContext {
+record SdkRequestContext(ApiKeys request, String clientId, InetAddress clientAddress)
+        implements AuthorizableRequestContext {
+    /** For requests whose client the library does not store, which are all but heartbeats. */
+    static SdkRequestContext of(ApiKeys request) {
+        return new SdkRequestContext(request, "raftlog", InetAddress.getLoopbackAddress());
+    }
+
     @Override
     public String listenerName() {
         return "raftlog";
@@ -29,11 +34,6 @@ record RequestOrigin(Origin origin, ApiKeys request) implements AuthorizableRequ
     }
 
     @Override
-    public InetAddress clientAddress() {
-        return origin.address();
-    }
-
-    @Override
     public int requestType() {
         return request.id;
     }
@@ -41,11 +41,6 @@ record RequestOrigin(Origin origin, ApiKeys request) implements AuthorizableRequ
     @Override
     public int requestVersion() {
         return request.latestVersion();
-    }
-
-    @Override
-    public String clientId() {
-        return origin.clientId();
     }
 
     @Override

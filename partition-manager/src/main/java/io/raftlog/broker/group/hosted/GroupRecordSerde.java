@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe.
  */
-final class RecordBytes extends GroupCoordinatorRecordSerde {
+final class GroupRecordSerde extends GroupCoordinatorRecordSerde {
     @Override
     public byte[] serializeKey(CoordinatorRecord record) {
         if (!GroupNote.is(record)) {

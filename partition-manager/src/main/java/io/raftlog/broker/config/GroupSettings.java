@@ -1,6 +1,5 @@
-package io.raftlog.broker.group.hosted;
+package io.raftlog.broker.config;
 
-import io.raftlog.broker.group.GroupConfigsHandler;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.time.Duration;
@@ -24,15 +23,14 @@ import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
  * @param heartbeatInterval of the SDK's members
  * @param sessionTimeout a member of the SDK without a heartbeat for this long is removed
  * @param offsetsRetention how long an unused group is safe from eviction
- * @param kafkaConfigs for Kafka's members, by the names that a Kafka broker has for them
+ * @param kafkaConfigs the settings for Kafka clients, by their names in a Kafka broker
  */
 public record GroupSettings(
         Duration heartbeatInterval,
         Duration sessionTimeout,
         GroupLimits limits,
         Duration offsetsRetention,
-        Map<String, Integer> kafkaConfigs)
-        implements GroupConfigsHandler.Rules {
+        Map<String, Integer> kafkaConfigs) {
     public GroupSettings {
         kafkaConfigs = Map.copyOf(kafkaConfigs);
         if (sessionTimeout.compareTo(heartbeatInterval) <= 0) {
@@ -41,26 +39,10 @@ public record GroupSettings(
         }
     }
 
-    /** With ten heartbeats in a session, and {@link GroupLimits} of these. */
-    public static GroupSettings of(
-            Duration sessionTimeout,
-            int groups,
-            int members,
-            int offsets,
-            Duration offsetsRetention,
-            Map<String, Integer> kafkaConfigs) {
-        return new GroupSettings(
-                sessionTimeout.dividedBy(10),
-                sessionTimeout,
-                new GroupLimits(groups, members, offsets),
-                offsetsRetention,
-                kafkaConfigs);
-    }
-
-    /** Which two of {@link #kafkaConfigs} contradict each other; empty if none do. */
+    /** Describes a contradiction within {@link #kafkaConfigs}; empty if there is none. */
     public Optional<String> conflict() {
         try {
-            var config = new GroupCoordinatorConfig(library());
+            var config = new GroupCoordinatorConfig(coordinatorConfig());
             return config.classicGroupMinSessionTimeoutMs() <= config.classicGroupMaxSessionTimeoutMs()
                     ? Optional.empty()
                     : Optional.of("group.min.session.timeout.ms must not be above group.max.session.timeout.ms");
@@ -69,9 +51,9 @@ public record GroupSettings(
         }
     }
 
-    @Override
+    /** Validates the settings of a single group against this node's bounds. */
     public Optional<Refusal> check(Map<String, String> groupConfigs) {
-        AbstractConfig node = library();
+        AbstractConfig node = coordinatorConfig();
         try {
             GroupConfig.validate(groupConfigs, new GroupCoordinatorConfig(node), new ShareGroupConfig(node));
             return Optional.empty();
@@ -80,29 +62,16 @@ public record GroupSettings(
         }
     }
 
-    @Override
-    public int maxGroups() {
-        return limits.groups();
-    }
-
-    int heartbeatIntervalMs() {
+    public int heartbeatIntervalMs() {
         return Math.toIntExact(heartbeatInterval.toMillis());
     }
 
-    /**
-     * The heartbeat interval of a member that waits for partitions of others: a fifth of the usual one. Until its next
-     * heartbeat no member reads the partitions that were revoked for it.
-     */
-    int waitingIntervalMs() {
-        return Math.max(1, heartbeatIntervalMs() / 5);
-    }
-
-    int sessionTimeoutMs() {
+    public int sessionTimeoutMs() {
         return Math.toIntExact(sessionTimeout.toMillis());
     }
 
     /** The configuration of Kafka's coordinator. */
-    public AbstractConfig library() {
+    public AbstractConfig coordinatorConfig() {
         Map<String, Object> set = new HashMap<>(kafkaConfigs);
         set.put(GroupCoordinatorConfig.GROUP_MAX_SIZE_CONFIG, limits.members());
         set.put(GroupCoordinatorConfig.CONSUMER_GROUP_MAX_SIZE_CONFIG, limits.members());

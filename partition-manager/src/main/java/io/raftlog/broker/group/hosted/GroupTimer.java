@@ -1,23 +1,23 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.broker.group.ConsumerGroupInfo.Cause;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
 import io.raftlog.broker.group.hosted.RebalanceHistory.Trigger;
+import io.raftlog.protocol.v1.RebalanceCause;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorTimer;
 
 /**
- * Adds rebalance notes to the results of the library's timers: a member that expires or does not revoke a partition in
- * time, a group that is empty. It also gives the sessions of SDK members their own length.
+ * Adds rebalance notes to the results of the library's timers: a session timeout, a rebalance timeout, the deletion of
+ * an empty group. It also applies the SDK's session timeout to the SDK's members.
  *
  * <p>Confined to the coordinator's thread.
  */
-record NotingTimer(
+record GroupTimer(
         CoordinatorTimer<CoordinatorRecord> timer,
         RebalanceHistory history,
-        DeletedGroupNotes gone,
+        DeletedGroupNotes deletedNotes,
         SdkSessions sessions)
         implements CoordinatorTimer<CoordinatorRecord> {
     private static final int MEMBER_ID_CHARS = 36;
@@ -27,7 +27,7 @@ record NotingTimer(
     public void schedule(
             String key, long delay, TimeUnit unit, boolean retry, TimeoutOperation<CoordinatorRecord> operation) {
         long delayMs = sdkSessionTimeoutMs(key).orElse(unit.toMillis(delay));
-        timer.schedule(key, delayMs, TimeUnit.MILLISECONDS, retry, noted(key, operation));
+        timer.schedule(key, delayMs, TimeUnit.MILLISECONDS, retry, withNotes(key, operation));
     }
 
     @Override
@@ -38,13 +38,13 @@ record NotingTimer(
             boolean retry,
             long retryBackoff,
             TimeoutOperation<CoordinatorRecord> operation) {
-        timer.schedule(key, delay, unit, retry, retryBackoff, noted(key, operation));
+        timer.schedule(key, delay, unit, retry, retryBackoff, withNotes(key, operation));
     }
 
     @Override
     public void scheduleIfAbsent(
             String key, long delay, TimeUnit unit, boolean retry, TimeoutOperation<CoordinatorRecord> operation) {
-        timer.scheduleIfAbsent(key, delay, unit, retry, noted(key, operation));
+        timer.scheduleIfAbsent(key, delay, unit, retry, withNotes(key, operation));
     }
 
     @Override
@@ -57,8 +57,8 @@ record NotingTimer(
         return timer.isScheduled(key);
     }
 
-    private TimeoutOperation<CoordinatorRecord> noted(String key, TimeoutOperation<CoordinatorRecord> operation) {
-        return () -> gone.clear(history.note(operation.generateRecords(), triggerOf(key)));
+    private TimeoutOperation<CoordinatorRecord> withNotes(String key, TimeoutOperation<CoordinatorRecord> operation) {
+        return () -> deletedNotes.clear(history.note(operation.generateRecords(), triggerOf(key)));
     }
 
     /** The key of a session's timer is the prefix, the group id, a dash and the member id. */
@@ -74,10 +74,10 @@ record NotingTimer(
     private static Trigger triggerOf(String key) {
         String memberId = key.substring(Math.max(0, key.length() - MEMBER_ID_CHARS));
         if (key.startsWith(SESSION_TIMEOUT)) {
-            return new Trigger(Cause.MEMBER_EXPIRED, memberId);
+            return new Trigger(RebalanceCause.REBALANCE_CAUSE_MEMBER_EXPIRED, memberId);
         }
         if (key.startsWith("rebalance-timeout-")) {
-            return new Trigger(Cause.MEMBER_TOO_SLOW_TO_REVOKE, memberId);
+            return new Trigger(RebalanceCause.REBALANCE_CAUSE_MEMBER_TOO_SLOW_TO_REVOKE, memberId);
         }
         return Trigger.TOPICS;
     }

@@ -9,14 +9,16 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
  *
  * <p>Confined to the coordinator's thread.
  */
-record NotingExecutor(CoordinatorExecutor<CoordinatorRecord> executor, RebalanceHistory history, DeletedGroupNotes gone)
+record GroupExecutor(
+        CoordinatorExecutor<CoordinatorRecord> executor, RebalanceHistory history, DeletedGroupNotes deletedNotes)
         implements CoordinatorExecutor<CoordinatorRecord> {
     @Override
     public <R> boolean schedule(String key, TaskRunnable<R> task, TaskOperation<CoordinatorRecord, R> operation) {
         return executor.schedule(
                 key,
                 task,
-                (result, failure) -> gone.clear(history.note(operation.onComplete(result, failure), Trigger.TOPICS)));
+                (result, failure) ->
+                        deletedNotes.clear(history.note(operation.onComplete(result, failure), Trigger.TOPICS)));
     }
 
     @Override

@@ -1,0 +1,58 @@
+package io.raftlog.broker.api;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Estimates when a group will have no lag, from the lags that earlier requests have seen.
+ *
+ * <p>Thread-safe.
+ */
+final class CatchUpEstimator {
+    private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration WINDOW = Duration.ofMinutes(1);
+    private static final int MAX_GROUPS = 1_000;
+
+    private record Sample(long atMs, long processed, long lag) {}
+
+    private final LongSupplier nanoTime;
+    private final Map<String, Deque<Sample>> samples = new LinkedHashMap<>();
+
+    CatchUpEstimator(LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+    }
+
+    /**
+     * Estimated time until the group has no lag, if records keep arriving at the recent rate. 0: it has none; -1:
+     * never, or not known yet.
+     *
+     * @param processed sum of the committed offsets of all partitions
+     */
+    synchronized long estimateMs(String groupId, long processed, long lag) {
+        Sample now = new Sample(TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong()), processed, lag);
+        Deque<Sample> window = samples.computeIfAbsent(groupId, id -> new ArrayDeque<>());
+        while (!window.isEmpty() && now.atMs() - window.peekFirst().atMs() > WINDOW.toMillis()) {
+            window.removeFirst();
+        }
+        Sample first = window.peekFirst();
+        if (window.isEmpty() || now.atMs() - window.peekLast().atMs() >= SAMPLE_INTERVAL.toMillis()) {
+            window.addLast(now);
+        }
+        if (samples.size() > MAX_GROUPS) {
+            samples.remove(samples.keySet().iterator().next());
+        }
+        if (lag == 0) {
+            return 0;
+        }
+        if (first == null || now.atMs() - first.atMs() < SAMPLE_INTERVAL.toMillis() || processed < first.processed()) {
+            return -1;
+        }
+        long decrease = first.lag() - lag;
+        return decrease <= 0 ? -1 : lag * (now.atMs() - first.atMs()) / decrease;
+    }
+}

@@ -1,0 +1,294 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.config.GroupSettings;
+import io.raftlog.broker.group.GroupCoordinator;
+import io.raftlog.broker.group.LeaderQueries;
+import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.LeaderRedirect;
+import io.raftlog.broker.runtime.Protos;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.broker.transaction.TransactionCoordinator;
+import io.raftlog.common.Futures;
+import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.AwaitGroupNewsRequest;
+import io.raftlog.protocol.v1.AwaitGroupNewsResponse;
+import io.raftlog.protocol.v1.CommitOffsetsRequest;
+import io.raftlog.protocol.v1.CommitOffsetsResponse;
+import io.raftlog.protocol.v1.DeleteGroupRequest;
+import io.raftlog.protocol.v1.DeleteGroupResponse;
+import io.raftlog.protocol.v1.DescribeGroupRequest;
+import io.raftlog.protocol.v1.DescribeGroupResponse;
+import io.raftlog.protocol.v1.FetchOffsetsRequest;
+import io.raftlog.protocol.v1.FetchOffsetsResponse;
+import io.raftlog.protocol.v1.GetGroupHistoryRequest;
+import io.raftlog.protocol.v1.GetGroupHistoryResponse;
+import io.raftlog.protocol.v1.GetGroupLagRequest;
+import io.raftlog.protocol.v1.GetGroupLagResponse;
+import io.raftlog.protocol.v1.GroupHeartbeatRequest;
+import io.raftlog.protocol.v1.GroupHeartbeatResponse;
+import io.raftlog.protocol.v1.GroupLag;
+import io.raftlog.protocol.v1.ListGroupConfigsResponse;
+import io.raftlog.protocol.v1.ListGroupsResponse;
+import io.raftlog.protocol.v1.ListedGroup;
+import io.raftlog.protocol.v1.ResetOffsetsRequest;
+import io.raftlog.protocol.v1.ResetOffsetsResponse;
+import io.raftlog.protocol.v1.SetGroupConfigsRequest;
+import io.raftlog.protocol.v1.SetGroupConfigsResponse;
+import io.raftlog.protocol.v1.UndoResetRequest;
+import io.raftlog.protocol.v1.UndoResetResponse;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Handles the SDK's requests about consumer groups. Requests for the coordinator fail with {@code NOT_COORDINATOR} on
+ * other nodes, and the error names the coordinator.
+ *
+ * <p>Thread-safe.
+ */
+public final class GroupHandler {
+    /** Queries of all groups share the coordinator's bounded queue with heartbeats and commits, and must not fill it. */
+    public static final int MAX_GROUPS_IN_FLIGHT = 500;
+
+    private static final int MAX_WAIT_MS = 30_000;
+
+    private final int nodeId;
+    private final GroupCoordinator coordinator;
+    private final MetadataAccess metadata;
+    private final GroupSettings settings;
+    private final GroupOffsetHandler offsets;
+    private final GroupLagHandler lags;
+    private final ResetOffsetsHandler resets;
+
+    /** @param nanoTime a monotonic clock, for the rate at which groups consume */
+    public GroupHandler(
+            int nodeId,
+            GroupCoordinator coordinator,
+            TransactionCoordinator transactions,
+            MetadataAccess metadata,
+            LeaderQueries leaders,
+            GroupSettings settings,
+            LongSupplier nanoTime) {
+        this.nodeId = nodeId;
+        this.coordinator = coordinator;
+        this.metadata = metadata;
+        this.settings = settings;
+        this.offsets = new GroupOffsetHandler(coordinator, transactions, metadata, new EndOffsets(leaders));
+        this.lags = new GroupLagHandler(coordinator, metadata, leaders, new CatchUpEstimator(nanoTime));
+        this.resets = new ResetOffsetsHandler(coordinator, metadata, leaders);
+    }
+
+    /** Refuses subscriptions to unknown topics, which Kafka's coordinator would accept. */
+    public CompletableFuture<GroupHeartbeatResponse> heartbeat(Caller caller, GroupHeartbeatRequest request) {
+        validate(request);
+        List<String> unknownTopics = request.getSubscription().getTopicsList().stream()
+                .filter(topic -> metadata.image().topic(topic).isEmpty())
+                .toList();
+        return atCoordinator(
+                        request.getGroupId(),
+                        () -> Futures.inBatches(
+                                        unknownTopics,
+                                        1,
+                                        name -> metadata.topic(name).thenApply(Answer::orThrow))
+                                .thenCompose(found -> coordinator.heartbeat(request, caller.address())))
+                .thenApply(response -> {
+                    if (response.getMemberEpoch() == GroupCoordinator.LEAVE_EPOCH && request.getMemberEpoch() >= 0) {
+                        throw progressTimeoutExceeded(request);
+                    }
+                    return response;
+                });
+    }
+
+    private static void validate(GroupHeartbeatRequest request) {
+        Protos.uuid("member_id", request.getMemberId());
+        request.getOwned().getPartitionsList().forEach(Protos::partitionId);
+        request.getProgressList().forEach(progress -> Protos.partitionId(progress.getPartition()));
+        if (request.getGroupId().isEmpty()) {
+            // As in Kafka, such a group can have offsets but no members.
+            throw new RequestException(ErrorCode.INVALID_NAME, "the group id is empty", "name the group");
+        }
+        int epoch = request.getMemberEpoch();
+        require(epoch >= GroupCoordinator.STATIC_LEAVE_EPOCH, "member epoch " + epoch + " is invalid");
+        if (epoch == GroupCoordinator.JOIN_EPOCH) {
+            require(
+                    request.hasSubscription() && request.getRebalanceTimeoutMs() > 0,
+                    "to join, a subscription and a rebalance timeout are needed");
+            require(
+                    request.hasOwned() && request.getOwned().getPartitionsCount() == 0,
+                    "a member that joins must not own partitions");
+        }
+        require(
+                epoch != GroupCoordinator.STATIC_LEAVE_EPOCH
+                        || !request.getInstanceId().isEmpty(),
+                "only a member with an instance id can leave temporarily");
+        require(
+                Math.max(request.getInstanceId().length(), request.getClientId().length()) <= Names.MOST_CHARACTERS,
+                "an instance id or client id is longer than " + Names.MOST_CHARACTERS + " characters");
+    }
+
+    private static void require(boolean condition, String message) {
+        if (!condition) {
+            throw RequestException.invalid(message);
+        }
+    }
+
+    private static RequestException progressTimeoutExceeded(GroupHeartbeatRequest request) {
+        return new RequestException(
+                ErrorCode.UNKNOWN_MEMBER,
+                "member " + ByteStrings.uuid(request.getMemberId()) + " of group \"" + request.getGroupId()
+                        + "\" made no progress for " + request.getIdleMs() + " ms, longer than its progress timeout of "
+                        + request.getProgressTimeoutMs() + " ms: its partitions go to the other members",
+                "it joins again with its next poll; if its records take that long, give it a longer progressTimeout");
+    }
+
+    public CompletableFuture<AwaitGroupNewsResponse> awaitAssignmentChange(AwaitGroupNewsRequest request) {
+        UUID memberId = Protos.uuid("member_id", request.getMemberId());
+        Duration timeout = Duration.ofMillis(Math.max(0, Math.min(MAX_WAIT_MS, request.getMaxWaitMs())));
+        return atCoordinator(
+                        request.getGroupId(),
+                        () -> coordinator.awaitAssignmentChange(request.getGroupId(), memberId, timeout))
+                .thenApply(changed ->
+                        AwaitGroupNewsResponse.newBuilder().setNews(changed).build());
+    }
+
+    public CompletableFuture<CommitOffsetsResponse> commitOffsets(CommitOffsetsRequest request) {
+        return atCoordinator(request.getGroupId(), () -> offsets.commit(request));
+    }
+
+    public CompletableFuture<FetchOffsetsResponse> fetchOffsets(FetchOffsetsRequest request) {
+        return atCoordinator(request.getGroupId(), () -> offsets.fetch(request));
+    }
+
+    public CompletableFuture<ResetOffsetsResponse> resetOffsets(ResetOffsetsRequest request) {
+        return atCoordinator(request.getGroupId(), () -> resets.reset(request));
+    }
+
+    public CompletableFuture<UndoResetResponse> undoReset(UndoResetRequest request) {
+        return atCoordinator(request.getGroupId(), () -> resets.undo(request));
+    }
+
+    public CompletableFuture<ListGroupsResponse> list() {
+        return withRedirect(coordinator.list())
+                .thenApply(groups -> ListGroupsResponse.newBuilder()
+                        .setCoordinatorId(nodeId)
+                        .addAllGroups(groups)
+                        .build());
+    }
+
+    public CompletableFuture<DescribeGroupResponse> describe(DescribeGroupRequest request) {
+        return atCoordinator(request.getGroupId(), () -> coordinator.describe(request.getGroupId()))
+                .thenApply(group -> DescribeGroupResponse.newBuilder()
+                        .setGroup(group.toBuilder().setCoordinatorId(nodeId))
+                        .build());
+    }
+
+    public CompletableFuture<GetGroupLagResponse> lag(GetGroupLagRequest request) {
+        CompletableFuture<List<String>> groupIds = request.getGroupIdsCount() > 0
+                ? CompletableFuture.completedFuture(request.getGroupIdsList())
+                : list().thenApply(all -> all.getGroupsList().stream()
+                        .map(ListedGroup::getGroupId)
+                        .toList());
+        return groupIds.thenCompose(ids -> Futures.inBatches(ids, MAX_GROUPS_IN_FLIGHT, this::lagOrError))
+                .thenApply(all ->
+                        GetGroupLagResponse.newBuilder().addAllGroups(all).build());
+    }
+
+    private CompletableFuture<GroupLag> lagOrError(String groupId) {
+        return atCoordinator(groupId, () -> lags.lag(groupId))
+                .exceptionally(failure -> GroupLag.newBuilder()
+                        .setGroupId(groupId)
+                        .setError(Protos.error(RequestException.unwrap(failure)))
+                        .build());
+    }
+
+    public CompletableFuture<GetGroupHistoryResponse> history(GetGroupHistoryRequest request) {
+        long limit = request.getLimit() > 0 ? request.getLimit() : Long.MAX_VALUE;
+        return atCoordinator(request.getGroupId(), () -> coordinator.history(request.getGroupId()))
+                .thenApply(history -> GetGroupHistoryResponse.newBuilder()
+                        .addAllRebalances(history.stream().limit(limit).toList())
+                        .build());
+    }
+
+    public CompletableFuture<DeleteGroupResponse> delete(DeleteGroupRequest request) {
+        return atCoordinator(request.getGroupId(), () -> coordinator.delete(request.getGroupId()))
+                .thenApply(deleted -> DeleteGroupResponse.getDefaultInstance());
+    }
+
+    /** Includes every change that was acknowledged before. Any node serves this: the settings are in the metadata. */
+    public CompletableFuture<ListGroupConfigsResponse> listConfigs() {
+        return metadata.freshImage().thenApply(Answer::orThrow).thenApply(image -> {
+            var response = ListGroupConfigsResponse.newBuilder();
+            image.groupConfigs()
+                    .byGroup()
+                    .forEach((id, configs) ->
+                            response.addGroupsBuilder().setGroupId(id).putAllConfigs(configs));
+            return response.build();
+        });
+    }
+
+    /** Keeps the group's other settings. Any node serves this. */
+    public CompletableFuture<SetGroupConfigsResponse> setConfigs(SetGroupConfigsRequest request) {
+        String groupId = request.getGroup().getGroupId();
+        RequestException.throwIfPresent(Names.checkId("group id", groupId));
+        return metadata.freshImage()
+                .thenApply(Answer::orThrow)
+                .thenCompose(
+                        image -> alterConfigs(image, groupId, request.getGroup().getConfigsMap(), Set.of(), false))
+                .thenApply(done -> SetGroupConfigsResponse.getDefaultInstance());
+    }
+
+    /**
+     * Validates the settings that a change results in, and applies it. Other keys keep concurrent changes.
+     *
+     * @param image the metadata against which the change is validated
+     */
+    public CompletableFuture<?> alterConfigs(
+            MetadataImage image, String groupId, Map<String, String> set, Set<String> unset, boolean validateOnly) {
+        Map<String, String> after = new HashMap<>(image.groupConfigs().of(groupId));
+        after.keySet().removeAll(unset);
+        after.putAll(set);
+        RequestException.throwIfPresent(settings.check(after));
+        return validateOnly
+                ? CompletableFuture.completedFuture(image)
+                : metadata.change(Commands.alterGroupConfigs(
+                                groupId, set, unset, settings.limits().groups()))
+                        .thenApply(Answer::orThrow);
+    }
+
+    private <T> CompletableFuture<T> atCoordinator(String groupId, Supplier<CompletableFuture<T>> operation) {
+        return Names.checkId("group id", groupId)
+                .map(refusal -> new RequestException(refusal).<T>toFuture())
+                .orElseGet(() -> withRedirect(operation.get()));
+    }
+
+    private <T> CompletableFuture<T> withRedirect(CompletableFuture<T> response) {
+        return response.exceptionally(failure -> {
+            RequestException error = RequestException.unwrap(failure);
+            throw error.code() == ErrorCode.NOT_COORDINATOR ? redirect(error.refusal()) : error;
+        });
+    }
+
+    private RequestException redirect(Refusal refusal) {
+        int leaderId = metadata.leaderId();
+        Optional<LeaderRedirect> leader = metadata.image()
+                .node(leaderId)
+                .filter(node -> leaderId != nodeId)
+                .map(node -> new LeaderRedirect(leaderId, node.clientAddress(), 0));
+        String message = "node " + nodeId + ": " + refusal.message() + ", "
+                + (leader.isPresent() ? "node " + leaderId + " does" : "no coordinator is known");
+        return new RequestException(new Refusal(refusal.code(), message, refusal.hint()), leader);
+    }
+}

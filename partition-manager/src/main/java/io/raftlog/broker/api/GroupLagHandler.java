@@ -1,0 +1,138 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.group.Assignments;
+import io.raftlog.broker.group.GroupCoordinator;
+import io.raftlog.broker.group.GroupOffsets;
+import io.raftlog.broker.group.GroupOffsets.Offset;
+import io.raftlog.broker.group.LeaderQueries;
+import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.Protos;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.common.Futures;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.v1.GroupInfo;
+import io.raftlog.protocol.v1.GroupLag;
+import io.raftlog.protocol.v1.GroupMember;
+import io.raftlog.protocol.v1.PartitionLag;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes the lag of a group, in records and in time, over all partitions of the topics that it reads. A partition
+ * without a committed offset counts from its first record, because a group that starts elsewhere commits that position
+ * before it reads. If the lag of one partition is unknown, so is the total.
+ *
+ * <p>Thread-safe.
+ */
+record GroupLagHandler(
+        GroupCoordinator coordinator, MetadataAccess metadata, LeaderQueries leaders, CatchUpEstimator estimator) {
+    private static final long UNKNOWN = -1;
+
+    CompletableFuture<GroupLag> lag(String groupId) {
+        return coordinator
+                .describe(groupId)
+                .thenCombine(coordinator.offsets(groupId, Optional.empty()), this::lag)
+                .thenCompose(Function.identity());
+    }
+
+    private CompletableFuture<GroupLag> lag(GroupInfo group, GroupOffsets offsets) {
+        MetadataImage image = metadata.image();
+        Map<PartitionId, GroupMember> owners = new HashMap<>();
+        for (GroupMember member : group.getMembersList()) {
+            Assignments.partitions(member.getAssignedList())
+                    .forEach(partition -> owners.putIfAbsent(partition, member));
+        }
+        Set<PartitionId> partitions = new HashSet<>(offsets.offsets().keySet());
+        partitions.addAll(owners.keySet());
+        offsets.initialPartitionCounts().keySet().stream()
+                .flatMap(topicId -> image.topic(topicId).stream())
+                .forEach(topic -> IntStream.range(0, topic.partitions().size())
+                        .mapToObj(topic::partitionId)
+                        .forEach(partitions::add));
+        return Futures.all(partitions.stream()
+                        .flatMap(partition ->
+                                image
+                                        .topic(partition.topicId())
+                                        .map(topic -> offsets.of(partition, topic.name()))
+                                        .stream())
+                        .sorted(Offset.BY_PARTITION)
+                        .map(committed -> partitionLag(committed, owners.get(committed.partition())))
+                        .toList())
+                .thenApply(lags -> total(group, lags));
+    }
+
+    private CompletableFuture<PartitionLag> partitionLag(Offset committed, @Nullable GroupMember owner) {
+        PartitionId partition = committed.partition();
+        var lag = PartitionLag.newBuilder()
+                .setTopic(committed.topic())
+                .setPartition(Protos.partitionId(partition))
+                .setCommittedOffset(committed.offset());
+        if (owner != null) {
+            lag.setMemberId(owner.getMemberId());
+            owner.getProgressList().stream()
+                    .filter(progress ->
+                            Protos.partitionId(progress.getPartition()).equals(partition))
+                    .findFirst()
+                    .ifPresent(lag::setProgress);
+        }
+        return LogBounds.query(leaders, partition)
+                .thenCompose(log -> {
+                    long next = Math.max(log.start(), committed.offset());
+                    lag.setLogStartOffset(log.start())
+                            .setEndOffset(log.end())
+                            .setRecords(Math.max(0, log.end() - next));
+                    return behindMs(partition, next, log.end());
+                })
+                .thenApply(lag::setBehindMs)
+                .exceptionally(failure -> lag.setError(
+                                Protos.error(RequestException.unwrap(failure).refusal()))
+                        .setLogStartOffset(UNKNOWN)
+                        .setEndOffset(UNKNOWN)
+                        .setRecords(UNKNOWN)
+                        .setBehindMs(UNKNOWN))
+                .thenApply(PartitionLag.Builder::build);
+    }
+
+    /** The time between the first unprocessed record and the last record. */
+    private CompletableFuture<Long> behindMs(PartitionId partition, long next, long end) {
+        if (next >= end) {
+            return CompletableFuture.completedFuture(0L);
+        }
+        return leaders.timestampAt(partition, next)
+                .thenApply(Answer::orThrow)
+                .thenCombine(
+                        leaders.timestampAt(partition, end - 1).thenApply(Answer::orThrow),
+                        (first, last) -> first < 0 || last < 0 ? UNKNOWN : Math.max(0, last - first))
+                .exceptionally(failure -> UNKNOWN);
+    }
+
+    private GroupLag total(GroupInfo group, List<PartitionLag> partitions) {
+        LongSummaryStatistics records =
+                partitions.stream().mapToLong(PartitionLag::getRecords).summaryStatistics();
+        LongSummaryStatistics behindMs =
+                partitions.stream().mapToLong(PartitionLag::getBehindMs).summaryStatistics();
+        long processed =
+                partitions.stream().mapToLong(PartitionLag::getEndOffset).sum() - records.getSum();
+        boolean known = records.getMin() >= 0;
+        return GroupLag.newBuilder()
+                .setGroupId(group.getGroupId())
+                .setState(group.getState())
+                .setRecords(known ? records.getSum() : UNKNOWN)
+                .setBehindMs(behindMs.getMin() >= 0 ? Math.max(0, behindMs.getMax()) : UNKNOWN)
+                .setCaughtUpInMs(
+                        known ? estimator.estimateMs(group.getGroupId(), processed, records.getSum()) : UNKNOWN)
+                .addAllPartitions(partitions)
+                .build();
+    }
+}

@@ -1,0 +1,191 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.cluster.OffsetPosition;
+import io.raftlog.broker.group.GroupCoordinator;
+import io.raftlog.broker.group.GroupOffsets;
+import io.raftlog.broker.group.GroupOffsets.Offset;
+import io.raftlog.broker.group.GroupOffsets.PastReset;
+import io.raftlog.broker.group.LeaderQueries;
+import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.Protos;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.common.Futures;
+import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.OffsetMove;
+import io.raftlog.protocol.v1.ResetOffsetsRequest;
+import io.raftlog.protocol.v1.ResetOffsetsResponse;
+import io.raftlog.protocol.v1.TopicToReset;
+import io.raftlog.protocol.v1.UndoResetRequest;
+import io.raftlog.protocol.v1.UndoResetResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/**
+ * Resets the offsets of a group without members, and undoes the last reset. Both have a dry run.
+ *
+ * <p>Thread-safe.
+ */
+record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata, LeaderQueries leaders) {
+    private static final LogBounds UNKNOWN = new LogBounds(-1, -1);
+
+    CompletableFuture<ResetOffsetsResponse> reset(ResetOffsetsRequest request) {
+        if (request.getTargetCase() == ResetOffsetsRequest.TargetCase.TARGET_NOT_SET) {
+            throw RequestException.invalid("a target is needed: earliest, latest, offset, timestamp or shift_by");
+        }
+        return offsetsOfEmptyGroup(request.getGroupId())
+                .thenCompose(offsets -> select(offsets, request.getTopicsList()))
+                .thenCompose(selected -> plan(selected, from -> move(from, request)))
+                .thenCompose(moves -> request.getApply()
+                        ? withErrors(moves, coordinator.reset(request.getGroupId(), targets(moves)))
+                        : CompletableFuture.completedFuture(moves))
+                .thenApply(moves -> ResetOffsetsResponse.newBuilder()
+                        .addAllMoves(moves)
+                        .setApplied(request.getApply())
+                        .build());
+    }
+
+    CompletableFuture<UndoResetResponse> undo(UndoResetRequest request) {
+        return offsetsOfEmptyGroup(request.getGroupId())
+                .thenCompose(offsets -> coordinator
+                        .lastReset(request.getGroupId())
+                        .thenCompose(reset -> undo(request, reset, offsets)));
+    }
+
+    private CompletableFuture<UndoResetResponse> undo(UndoResetRequest request, PastReset reset, GroupOffsets offsets) {
+        List<Offset> ofExistingTopics = reset.previous().stream()
+                .filter(offset ->
+                        metadata.image().topic(offset.partition().topicId()).isPresent())
+                .toList();
+        return plan(
+                        ofExistingTopics,
+                        to -> LogBounds.query(leaders, to.partition())
+                                .exceptionally(failure -> UNKNOWN)
+                                .thenApply(log -> move(offsets.of(to.partition(), to.topic()), to.offset(), log)
+                                        .build()))
+                .thenCompose(moves -> request.getApply()
+                        ? withErrors(moves, coordinator.undo(request.getGroupId(), reset))
+                        : CompletableFuture.completedFuture(moves))
+                .thenApply(moves -> UndoResetResponse.newBuilder()
+                        .addAllMoves(moves)
+                        .setApplied(request.getApply())
+                        .setResetAtMs(reset.atMs())
+                        .build());
+    }
+
+    /** The coordinator checks for members too, but a dry run does not reach that check. */
+    private CompletableFuture<GroupOffsets> offsetsOfEmptyGroup(String groupId) {
+        return coordinator.describe(groupId).thenCompose(group -> {
+            if (group.getMembersCount() > 0) {
+                throw new RequestException(
+                        ErrorCode.GROUP_NOT_EMPTY,
+                        "group \"" + groupId + "\" has " + group.getMembersCount() + " running members",
+                        "stop them; to see which: raftlog group members " + Names.shellWord(groupId));
+            }
+            return coordinator.offsets(groupId, Optional.empty());
+        });
+    }
+
+    private CompletableFuture<List<Offset>> select(GroupOffsets offsets, List<TopicToReset> topics) {
+        if (topics.isEmpty()) {
+            return CompletableFuture.completedFuture(
+                    List.copyOf(offsets.offsets().values()));
+        }
+        return Futures.inBatches(
+                        topics,
+                        1,
+                        selected -> metadata.topic(selected.getTopic())
+                                .thenApply(Answer::orThrow)
+                                .thenApply(topic -> select(offsets, topic, selected.getPartitionsList())))
+                .thenApply(byTopic -> byTopic.stream().flatMap(List::stream).toList());
+    }
+
+    private static List<Offset> select(GroupOffsets offsets, RegisteredTopic topic, List<Integer> partitions) {
+        int count = topic.partitions().size();
+        List<Offset> selected = new ArrayList<>();
+        for (int partition :
+                partitions.isEmpty() ? IntStream.range(0, count).boxed().toList() : partitions) {
+            if (partition < 0 || partition >= count) {
+                throw new RequestException(
+                        ErrorCode.UNKNOWN_PARTITION,
+                        "topic \"" + topic.name() + "\" has partitions 0 to " + (count - 1) + ", not " + partition,
+                        "see them: raftlog topic describe " + topic.name());
+            }
+            selected.add(offsets.of(topic.partitionId(partition), topic.name()));
+        }
+        return selected;
+    }
+
+    private static CompletableFuture<List<OffsetMove>> plan(
+            List<Offset> offsets, Function<Offset, CompletableFuture<OffsetMove>> move) {
+        return Futures.all(
+                offsets.stream().sorted(Offset.BY_PARTITION).map(move).toList());
+    }
+
+    private CompletableFuture<OffsetMove> move(Offset from, ResetOffsetsRequest request) {
+        return LogBounds.query(leaders, from.partition())
+                .thenCompose(log -> target(from, request, log)
+                        .thenApply(to -> move(from, Math.max(log.start(), Math.min(log.end(), to)), log)))
+                .exceptionally(failure -> move(from, from.offset(), UNKNOWN)
+                        .setError(Protos.error(RequestException.unwrap(failure).refusal())))
+                .thenApply(OffsetMove.Builder::build);
+    }
+
+    private CompletableFuture<Long> target(Offset from, ResetOffsetsRequest request, LogBounds log) {
+        long position = from.offset() < 0 ? log.start() : from.offset();
+        return switch (request.getTargetCase()) {
+            case EARLIEST -> CompletableFuture.completedFuture(log.start());
+            case LATEST -> CompletableFuture.completedFuture(log.end());
+            case OFFSET -> CompletableFuture.completedFuture(request.getOffset());
+            case SHIFT_BY ->
+                CompletableFuture.completedFuture(position + Math.min(request.getShiftBy(), Long.MAX_VALUE - position));
+            case TIMESTAMP ->
+                leaders.offset(from.partition(), new OffsetPosition.AtTime(request.getTimestamp()))
+                        .thenApply(Answer::orThrow)
+                        .thenApply(found -> found.offset() < 0 ? log.end() : found.offset());
+            case TARGET_NOT_SET -> throw new AssertionError(request);
+        };
+    }
+
+    private static OffsetMove.Builder move(Offset from, long to, LogBounds log) {
+        return OffsetMove.newBuilder()
+                .setTopic(from.topic())
+                .setPartition(Protos.partitionId(from.partition()))
+                .setFromOffset(from.offset())
+                .setToOffset(to)
+                .setLogStartOffset(log.start())
+                .setEndOffset(log.end());
+    }
+
+    /** Throws the first error of the plan, because a partial reset would be worse than none. */
+    private static List<Offset> targets(List<OffsetMove> moves) {
+        List<Offset> targets = new ArrayList<>();
+        for (OffsetMove move : moves) {
+            if (move.hasError()) {
+                throw Protos.exception(move.getError());
+            }
+            targets.add(
+                    new Offset(Protos.partitionId(move.getPartition()), move.getTopic(), move.getToOffset(), -1, ""));
+        }
+        return targets;
+    }
+
+    private static CompletableFuture<List<OffsetMove>> withErrors(
+            List<OffsetMove> moves, CompletableFuture<Map<PartitionId, Refusal>> applied) {
+        return applied.thenApply(refused -> moves.stream()
+                .map(move -> Optional.ofNullable(refused.get(Protos.partitionId(move.getPartition())))
+                        .map(refusal ->
+                                move.toBuilder().setError(Protos.error(refusal)).build())
+                        .orElse(move))
+                .toList());
+    }
+}

@@ -1,0 +1,179 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.group.Assignments;
+import io.raftlog.broker.runtime.Protos;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.broker.transaction.MemberOfGroup;
+import io.raftlog.broker.transaction.TransactionCoordinator;
+import io.raftlog.broker.transaction.TransactionalProducer;
+import io.raftlog.metadata.transaction.Transaction;
+import io.raftlog.metadata.transaction.Transactions;
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
+import io.raftlog.protocol.v1.AbortTransactionRequest;
+import io.raftlog.protocol.v1.AbortTransactionResponse;
+import io.raftlog.protocol.v1.BeginTransactionRequest;
+import io.raftlog.protocol.v1.BeginTransactionResponse;
+import io.raftlog.protocol.v1.ListTransactionsResponse;
+import io.raftlog.protocol.v1.ListedTransaction;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+
+/**
+ * Handles the requests about transactions: first those of the SDK, then those of Kafka's producers (KIP-98, KIP-890).
+ * Kafka's producers are served where they find the coordinator, which is the node that coordinates groups.
+ *
+ * <p>Thread-safe.
+ */
+public final class TransactionHandler {
+    private static final int MAX_PARTITIONS = 1_000;
+
+    private final TransactionCoordinator coordinator;
+    private final LongSupplier coordinatorEpoch;
+    private final MetadataAccess metadata;
+    private final InstantSource clock;
+
+    /** @param coordinatorEpoch throws {@link RequestException} unless this node is the coordinator */
+    public TransactionHandler(
+            TransactionCoordinator coordinator,
+            LongSupplier coordinatorEpoch,
+            MetadataAccess metadata,
+            InstantSource clock) {
+        this.coordinator = coordinator;
+        this.coordinatorEpoch = coordinatorEpoch;
+        this.metadata = metadata;
+        this.clock = clock;
+    }
+
+    /** Without partitions this only aborts the member's previous transaction; the new one cannot be committed. */
+    public CompletableFuture<BeginTransactionResponse> begin(BeginTransactionRequest request) {
+        String id = transactionalId(request);
+        Set<PartitionId> partitions =
+                request.getPartitionsList().stream().map(Protos::partitionId).collect(Collectors.toSet());
+        RequestException.throwIfPresent(Names.checkId("transactional id", id));
+        if (partitions.size() > MAX_PARTITIONS) {
+            throw new RequestException(
+                    ErrorCode.LIMIT_EXCEEDED,
+                    "a transaction with " + partitions.size() + " partitions, more than " + MAX_PARTITIONS,
+                    "");
+        }
+        return coordinator
+                .init(
+                        TransactionalProducer.uninitialized(id),
+                        request.getTimeoutMs(),
+                        () -> TransactionCoordinator.ANY_EPOCH)
+                .thenCompose(producer -> partitions.isEmpty()
+                        ? CompletableFuture.completedFuture(producer)
+                        : coordinator.open(producer, partitions).thenApply(opened -> producer))
+                .thenApply(producer -> BeginTransactionResponse.newBuilder()
+                        .setTransaction(producer.toProto())
+                        .build());
+    }
+
+    /** The transactional id of the member that sends the request. */
+    public static String transactionalId(BeginTransactionRequest request) {
+        return new MemberOfGroup(request.getGroupId(), Protos.uuid("member_id", request.getMemberId()))
+                .transactionalId();
+    }
+
+    public CompletableFuture<AbortTransactionResponse> abort(AbortTransactionRequest request) {
+        CompletableFuture<Void> aborted = switch (request.getWhichCase()) {
+            case TRANSACTION -> coordinator.end(TransactionalProducer.of(request.getTransaction()), false);
+            case TRANSACTIONAL_ID -> coordinator.fence(request.getTransactionalId());
+            case WHICH_NOT_SET -> throw RequestException.invalid("transaction or transactional_id is missing");
+        };
+        return aborted.thenApply(done -> AbortTransactionResponse.getDefaultInstance());
+    }
+
+    /** The open and ending transactions in this node's replica, oldest first. */
+    public CompletableFuture<ListTransactionsResponse> list() {
+        return CompletableFuture.completedFuture(ListTransactionsResponse.newBuilder()
+                .addAllTransactions(coordinator.replica().unfinished().stream()
+                        .sorted(Comparator.comparingLong(Transaction::startedAtMs))
+                        .map(this::listed)
+                        .toList())
+                .build());
+    }
+
+    private ListedTransaction listed(Transaction transaction) {
+        ListedTransaction.Builder listed = ListedTransaction.newBuilder()
+                .setTransaction(
+                        new TransactionalProducer(transaction.id(), transaction.producerId(), transaction.epoch())
+                                .toProto())
+                .setState(
+                        switch (transaction.phase()) {
+                            case ONGOING -> ListedTransaction.State.OPEN;
+                            case PREPARE_COMMIT -> ListedTransaction.State.COMMITTING;
+                            case PREPARE_ABORT -> ListedTransaction.State.ABORTING;
+                            case EMPTY, COMPLETE_COMMIT, COMPLETE_ABORT -> ListedTransaction.State.STATE_UNSPECIFIED;
+                        })
+                .setAgeMs(Math.max(0, clock.millis() - transaction.startedAtMs()))
+                .setTimeoutMs(transaction.timeoutMs())
+                .addAllPartitions(Assignments.byTopic(transaction.partitions(), metadata.image()));
+        MemberOfGroup.of(transaction.id())
+                .ifPresent(
+                        member -> listed.setGroupId(member.groupId()).setMemberId(ByteStrings.of(member.memberId())));
+        return listed.build();
+    }
+
+    /** This node's replica of all transactions, for listing and describing them. */
+    public Transactions replica() {
+        return coordinator.replica();
+    }
+
+    /** InitProducerId; see {@link TransactionCoordinator#init}. */
+    public CompletableFuture<TransactionalProducer> initProducer(TransactionalProducer current, int timeoutMs) {
+        return coordinator.init(current, timeoutMs, coordinatorEpoch);
+    }
+
+    /** AddPartitionsToTxn and AddOffsetsToTxn. */
+    public CompletableFuture<Void> add(TransactionalProducer producer, Set<PartitionId> partitions, boolean offsets) {
+        requireId(producer);
+        return coordinator.add(producer, partitions, offsets, coordinatorEpoch.getAsLong());
+    }
+
+    /**
+     * The check before a TxnOffsetCommit.
+     *
+     * @param add whether to add the offsets to the transaction, or to verify that the producer has added them
+     */
+    public CompletableFuture<Void> includeOffsets(TransactionalProducer producer, boolean add) {
+        requireId(producer);
+        coordinatorEpoch.getAsLong(); // Throws on other nodes.
+        if (add) {
+            return coordinator.add(producer, Set.of(), true, TransactionCoordinator.ANY_EPOCH);
+        }
+        coordinator.verifyOffsets(producer);
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /** EndTxn in version 1 of the transaction protocol. */
+    public CompletableFuture<Void> end(TransactionalProducer producer, boolean commit) {
+        requireId(producer);
+        return coordinator.decide(producer, commit, coordinatorEpoch.getAsLong());
+    }
+
+    /** EndTxn in version 2 of the transaction protocol, which any node serves. Returns the producer's next identity. */
+    public CompletableFuture<TransactionalProducer> endAndBumpEpoch(TransactionalProducer producer, boolean commit) {
+        requireId(producer);
+        return coordinator.endAndBumpEpoch(producer, commit);
+    }
+
+    /** WriteTxnMarkers for an abort. Unlike Kafka, this aborts the transaction in all its partitions. */
+    public CompletableFuture<Void> abort(long producerId, short epoch, PartitionId partition) {
+        return coordinator.abort(producerId, epoch, partition);
+    }
+
+    private static void requireId(TransactionalProducer producer) {
+        if (producer.transactionalId().isEmpty()) {
+            throw RequestException.invalid("the transactional id is empty");
+        }
+    }
+}

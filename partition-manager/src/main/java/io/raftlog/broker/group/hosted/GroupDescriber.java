@@ -1,0 +1,293 @@
+package io.raftlog.broker.group.hosted;
+
+import io.raftlog.broker.group.Assignments;
+import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.v1.AssignedTopic;
+import io.raftlog.protocol.v1.GroupHeartbeatRequest;
+import io.raftlog.protocol.v1.GroupInfo;
+import io.raftlog.protocol.v1.GroupMember;
+import io.raftlog.protocol.v1.GroupState;
+import io.raftlog.protocol.v1.ListedGroup;
+import io.raftlog.protocol.v1.Subscription;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
+import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.Subtopology;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.TaskIds;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.TopicInfo;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.types.SchemaException;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.coordinator.group.Group;
+import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes groups of all three protocols (classic, consumer, streams) in the terms of consumer groups.
+ *
+ * <p>Confined to the coordinator's thread. A {@code committed} parameter is the offset in the group log up to which
+ * changes are visible.
+ */
+final class GroupDescriber {
+    /** The library has only this assignor for streams groups. */
+    private static final String STREAMS_ASSIGNOR = "sticky";
+
+    private record LastHeartbeat(long atMs, GroupHeartbeatRequest request) {}
+
+    private final GroupCoordinatorShard library;
+    private final GroupIndex index;
+    private final ShardOffsets offsets;
+    private final Supplier<MetadataImage> image;
+    private final Time time;
+
+    /** Of the SDK's members. Not replicated, because no decision depends on them. */
+    private final Map<MemberKey, LastHeartbeat> heartbeats = new HashMap<>();
+
+    GroupDescriber(
+            GroupCoordinatorShard library,
+            GroupIndex index,
+            ShardOffsets offsets,
+            Supplier<MetadataImage> image,
+            Time time) {
+        this.library = library;
+        this.index = index;
+        this.offsets = offsets;
+        this.image = image;
+        this.time = time;
+    }
+
+    void onHeartbeat(MemberKey member, GroupHeartbeatRequest request) {
+        heartbeats.put(member, new LastHeartbeat(time.hiResClockMs(), request));
+    }
+
+    void onMemberRemoved(MemberKey member) {
+        heartbeats.remove(member);
+    }
+
+    List<ListedGroup> list(long committed) {
+        return library.listGroups(List.of(), List.of(), committed).stream()
+                .map(group -> ListedGroup.newBuilder()
+                        .setGroupId(group.groupId())
+                        .setState(state(group.groupState()))
+                        .setMembers(
+                                group.groupType().equals(Group.GroupType.CLASSIC.toString())
+                                        ? classicMemberCount(group.groupId(), committed)
+                                        : index.members(group.groupId()).size())
+                        .build())
+                .sorted(Comparator.comparing(ListedGroup::getGroupId))
+                .toList();
+    }
+
+    /** Throws {@link GroupIdNotFoundException} if there is no such group. */
+    GroupInfo.Builder describe(String groupId, long committed) {
+        return consumerGroup(groupId, committed)
+                .or(() -> streamsGroup(groupId, committed))
+                .or(() -> classicGroup(groupId, committed))
+                .or(() -> offsetsOnlyGroup(groupId, committed))
+                .orElseThrow(() -> new GroupIdNotFoundException("there is no group " + groupId))
+                .setGroupId(groupId);
+    }
+
+    /** Whether every member of a consumer group or a streams group has its target assignment. */
+    boolean isStable(String groupId) {
+        var group =
+                library.consumerGroupDescribe(List.of(groupId), Long.MAX_VALUE).get(0);
+        Optional<GroupState> state = group.errorCode() == Errors.NONE.code()
+                ? Optional.of(state(group.groupState()))
+                : streamsGroup(groupId, Long.MAX_VALUE).map(GroupInfo.Builder::getState);
+        return state.filter(one -> one == GroupState.GROUP_STATE_STABLE || one == GroupState.GROUP_STATE_EMPTY)
+                .isPresent();
+    }
+
+    boolean hasMembers(String groupId) {
+        return !index.members(groupId).isEmpty() || classicMemberCount(groupId, Long.MAX_VALUE) > 0;
+    }
+
+    private Optional<GroupInfo.Builder> consumerGroup(String groupId, long committed) {
+        return Optional.of(library.consumerGroupDescribe(List.of(groupId), committed)
+                        .get(0))
+                .filter(group -> group.errorCode() == Errors.NONE.code())
+                .map(group -> GroupInfo.newBuilder()
+                        .setState(state(group.groupState()))
+                        .setGroupEpoch(group.groupEpoch())
+                        .setAssignor(group.assignorName())
+                        .addAllMembers(sorted(group.members().stream().map(member -> consumer(groupId, member)))));
+    }
+
+    private GroupMember consumer(String groupId, ConsumerGroupDescribeResponseData.Member member) {
+        GroupMember.Builder result = member(
+                        member.memberId(), member.instanceId(), member.clientId(), member.clientHost())
+                .setMemberEpoch(member.memberEpoch())
+                .setSubscription(Subscription.newBuilder()
+                        .addAllTopics(Objects.requireNonNullElse(member.subscribedTopicNames(), List.of()))
+                        .setPattern(Objects.requireNonNullElse(member.subscribedTopicRegex(), "")))
+                .addAllAssigned(partitions(member.assignment()))
+                .addAllTarget(partitions(member.targetAssignment()));
+        LastHeartbeat last = heartbeats.get(new MemberKey(groupId, member.memberId()));
+        if (last != null) {
+            result.setQuietMs(Math.max(0, time.hiResClockMs() - last.atMs()))
+                    .addAllProgress(last.request().getProgressList())
+                    .setIdleMs(last.request().getIdleMs())
+                    .setProgressTimeoutMs(last.request().getProgressTimeoutMs());
+        }
+        return result.build();
+    }
+
+    private List<AssignedTopic> partitions(ConsumerGroupDescribeResponseData.Assignment assignment) {
+        Set<PartitionId> partitions = new HashSet<>();
+        assignment.topicPartitions().forEach(topic -> GroupIndex.add(topic.topicId(), topic.partitions(), partitions));
+        return Assignments.byTopic(partitions, image.get());
+    }
+
+    private Optional<GroupInfo.Builder> streamsGroup(String groupId, long committed) {
+        var group = library.streamsGroupDescribe(List.of(groupId), committed).get(0);
+        if (group.errorCode() != Errors.NONE.code()) {
+            return Optional.empty();
+        }
+        Map<String, List<String>> sources = new HashMap<>();
+        if (group.topology() != null && group.topology().subtopologies() != null) {
+            group.topology().subtopologies().forEach(one -> sources.put(one.subtopologyId(), sourceTopics(one)));
+        }
+        var subscription = Subscription.newBuilder()
+                .addAllTopics(sources.values().stream()
+                        .flatMap(List::stream)
+                        .distinct()
+                        .sorted()
+                        .toList());
+        Stream<GroupMember> members = group.members().stream()
+                .map(member -> member(member.memberId(), null, member.clientId(), member.clientHost())
+                        .setMemberEpoch(member.memberEpoch())
+                        .setSubscription(subscription)
+                        .addAllAssigned(taskPartitions(member.assignment().activeTasks(), sources))
+                        .addAllTarget(taskPartitions(member.targetAssignment().activeTasks(), sources))
+                        .build());
+        return Optional.of(GroupInfo.newBuilder()
+                .setState(state(group.groupState()))
+                .setGroupEpoch(group.groupEpoch())
+                .setAssignor(STREAMS_ASSIGNOR)
+                .addAllMembers(sorted(members)));
+    }
+
+    private static List<String> sourceTopics(Subtopology subtopology) {
+        return Stream.concat(
+                        subtopology.sourceTopics().stream(),
+                        subtopology.repartitionSourceTopics().stream().map(TopicInfo::name))
+                .toList();
+    }
+
+    /** A task reads its partition of each source topic of its subtopology, unless the topic has fewer partitions. */
+    private List<AssignedTopic> taskPartitions(List<TaskIds> tasks, Map<String, List<String>> sources) {
+        List<TopicPartition> partitions = new ArrayList<>();
+        for (TaskIds ids : tasks) {
+            for (String topic : sources.getOrDefault(ids.subtopologyId(), List.of())) {
+                ids.partitions().forEach(partition -> partitions.add(new TopicPartition(topic, partition)));
+            }
+        }
+        return existing(partitions);
+    }
+
+    private Optional<GroupInfo.Builder> classicGroup(String groupId, long committed) {
+        return findClassic(groupId, committed).map(group -> {
+            var result =
+                    GroupInfo.newBuilder().setState(state(group.groupState())).setAssignor(group.protocolData());
+            for (var member : group.members()) {
+                List<AssignedTopic> assigned = group.protocolType().equals(ConsumerProtocol.PROTOCOL_TYPE)
+                        ? classicAssignment(member.memberAssignment())
+                        : List.of();
+                result.addMembers(
+                        member(member.memberId(), member.groupInstanceId(), member.clientId(), member.clientHost())
+                                .setSubscription(Subscription.getDefaultInstance())
+                                .addAllAssigned(assigned)
+                                .addAllTarget(assigned));
+            }
+            return result;
+        });
+    }
+
+    private int classicMemberCount(String groupId, long committed) {
+        return findClassic(groupId, committed)
+                .map(group -> group.members().size())
+                .orElse(0);
+    }
+
+    private Optional<DescribeGroupsResponseData.DescribedGroup> findClassic(String groupId, long committed) {
+        var context = SdkRequestContext.of(ApiKeys.DESCRIBE_GROUPS);
+        return Optional.of(library.describeGroups(context, List.of(groupId), committed)
+                        .get(0))
+                .filter(group -> group.errorCode() == Errors.NONE.code()
+                        && !group.groupState().equals("Dead")
+                        && !(group.members().isEmpty() && group.protocolType().isEmpty()));
+    }
+
+    /** The group's leader wrote these bytes, and the coordinator has not validated them. */
+    private List<AssignedTopic> classicAssignment(byte[] bytes) {
+        try {
+            return bytes.length == 0
+                    ? List.of()
+                    : existing(ConsumerProtocol.deserializeAssignment(ByteBuffer.wrap(bytes))
+                            .partitions());
+        } catch (SchemaException unreadable) {
+            return List.of();
+        }
+    }
+
+    /** The library does not describe a group that has never had members. */
+    private Optional<GroupInfo.Builder> offsetsOnlyGroup(String groupId, long committed) {
+        return offsets.all(groupId, Optional.empty(), committed).isEmpty()
+                ? Optional.empty()
+                : Optional.of(GroupInfo.newBuilder().setState(GroupState.GROUP_STATE_EMPTY));
+    }
+
+    private List<AssignedTopic> existing(List<TopicPartition> partitions) {
+        Set<PartitionId> ids = new HashSet<>();
+        for (TopicPartition one : partitions) {
+            image.get()
+                    .topic(one.topic())
+                    .filter(topic -> one.partition() >= 0
+                            && one.partition() < topic.partitions().size())
+                    .ifPresent(topic -> ids.add(topic.partitionId(one.partition())));
+        }
+        return Assignments.byTopic(ids, image.get());
+    }
+
+    private static GroupMember.Builder member(
+            String memberId, @Nullable String instanceId, String clientId, String host) {
+        return GroupMember.newBuilder()
+                .setMemberId(memberId)
+                .setInstanceId(Objects.requireNonNullElse(instanceId, ""))
+                .setClientId(clientId)
+                .setHost(host)
+                .setQuietMs(-1);
+    }
+
+    private static List<GroupMember> sorted(Stream<GroupMember> members) {
+        return members.sorted(Comparator.comparing(GroupMember::getClientId).thenComparing(GroupMember::getMemberId))
+                .toList();
+    }
+
+    private static GroupState state(String libraryState) {
+        return switch (libraryState) {
+            case "Stable" -> GroupState.GROUP_STATE_STABLE;
+            case "Assigning", "CompletingRebalance", "NotReady" -> GroupState.GROUP_STATE_ASSIGNING;
+            case "Reconciling", "PreparingRebalance" -> GroupState.GROUP_STATE_RECONCILING;
+            default -> GroupState.GROUP_STATE_EMPTY;
+        };
+    }
+}

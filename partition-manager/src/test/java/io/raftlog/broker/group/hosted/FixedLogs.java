@@ -1,0 +1,29 @@
+package io.raftlog.broker.group.hosted;
+
+import io.raftlog.broker.cluster.OffsetPosition;
+import io.raftlog.broker.group.LeaderQueries;
+import io.raftlog.broker.runtime.Answer;
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.PartitionReplica.TimedOffset;
+import io.raftlog.protocol.ErrorCode;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+
+/** Partitions that all have the records 10 to 19. A record's timestamp is its offset. */
+final class FixedLogs implements LeaderQueries {
+    /** The index of a partition without a leader. */
+    OptionalInt unreadable = OptionalInt.empty();
+
+    @Override
+    public CompletableFuture<Answer<TimedOffset>> offset(PartitionId partition, OffsetPosition position) {
+        return CompletableFuture.completedFuture(
+                unreadable.equals(OptionalInt.of(partition.partition()))
+                        ? Answer.refused(ErrorCode.NOT_READY, "no leader", "")
+                        : Answer.of(new TimedOffset(position instanceof OffsetPosition.Earliest ? 10 : 20, 0)));
+    }
+
+    @Override
+    public CompletableFuture<Answer<Long>> timestampAt(PartitionId partition, long offset) {
+        return CompletableFuture.completedFuture(Answer.of(offset));
+    }
+}
