@@ -106,7 +106,10 @@ class ArchitectureRules {
                         "io.raftlog.broker.group.hosted..",
                         "io.raftlog.broker.listener.kafka..",
                         "io.raftlog.tools.bench.kafka..",
-                        "io.raftlog.verify.kafka..").and().doNotHaveFullyQualifiedName("io.raftlog.broker.config.GroupSettings").should()
+                        "io.raftlog.verify.kafka..")
+                .and()
+                .doNotHaveFullyQualifiedName("io.raftlog.broker.config.GroupSettings")
+                .should()
                 .dependOnClassesThat(resideInAPackage("org.apache.kafka..")
                         .and(DescribedPredicate.not(resideInAPackage("org.apache.kafka.common.config.."))))
                 .check(PRODUCTION);
@@ -119,9 +122,7 @@ class ArchitectureRules {
                 .resideOutsideOfPackage("io.raftlog.broker.group.hosted..")
                 .should()
                 .dependOnClassesThat(resideInAPackage("io.raftlog.broker.group.hosted..")
-                        .and(DescribedPredicate.not(simpleName("HostedGroups")
-                                
-                                .or(simpleName("KafkaGroups")))))
+                        .and(DescribedPredicate.not(simpleName("HostedGroups").or(simpleName("KafkaGroups")))))
                 .check(PRODUCTION);
     }
 

@@ -135,8 +135,7 @@ public final class TransactionHandler {
 
     /** AddPartitionsToTxn and AddOffsetsToTxn. */
     public CompletableFuture<Void> add(TransactionalProducer producer, Set<PartitionId> partitions, boolean offsets) {
-        requireId(producer);
-        return coordinator.add(producer, partitions, offsets, coordinatorEpoch.getAsLong());
+        return coordinator.add(producer, partitions, offsets, requireCoordinator(producer));
     }
 
     /**
@@ -145,8 +144,7 @@ public final class TransactionHandler {
      * @param add whether to add the offsets to the transaction, or to verify that the producer has added them
      */
     public CompletableFuture<Void> includeOffsets(TransactionalProducer producer, boolean add) {
-        requireId(producer);
-        coordinatorEpoch.getAsLong(); // Throws on other nodes.
+        requireCoordinator(producer);
         if (add) {
             return coordinator.add(producer, Set.of(), true, TransactionCoordinator.ANY_EPOCH);
         }
@@ -156,8 +154,7 @@ public final class TransactionHandler {
 
     /** EndTxn in version 1 of the transaction protocol. */
     public CompletableFuture<Void> end(TransactionalProducer producer, boolean commit) {
-        requireId(producer);
-        return coordinator.decide(producer, commit, coordinatorEpoch.getAsLong());
+        return coordinator.decide(producer, commit, requireCoordinator(producer));
     }
 
     /** EndTxn in version 2 of the transaction protocol, which any node serves. Returns the producer's next identity. */
@@ -169,6 +166,12 @@ public final class TransactionHandler {
     /** WriteTxnMarkers for an abort. Unlike Kafka, this aborts the transaction in all its partitions. */
     public CompletableFuture<Void> abort(long producerId, short epoch, PartitionId partition) {
         return coordinator.abort(producerId, epoch, partition);
+    }
+
+    /** Returns the coordinator's epoch. Throws on other nodes. */
+    private long requireCoordinator(TransactionalProducer producer) {
+        requireId(producer);
+        return coordinatorEpoch.getAsLong();
     }
 
     private static void requireId(TransactionalProducer producer) {

@@ -2,9 +2,11 @@ package io.raftlog.client.admin;
 
 import io.raftlog.model.TopicPartition;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * A consumer group and its members.
@@ -40,6 +42,7 @@ public record GroupDescription(
      * @param quiet the time since its last heartbeat; empty if there was none since the coordinator moved
      * @param idle the time since its application last polled, committed, or finished a record
      * @param progressTimeout after being idle for this long, it loses its partitions to other members; empty if never
+     * @param inFlight for each partition, the oldest record that it was processing at its last heartbeat
      */
     public record Member(
             String memberId,
@@ -54,12 +57,12 @@ public record GroupDescription(
             Optional<Duration> quiet,
             Duration idle,
             Optional<Duration> progressTimeout,
-            List<InFlightRecord> inHand) {
+            List<InFlightRecord> inFlight) {
         public Member {
-            topics = Set.copyOf(topics);
+            topics = Collections.unmodifiableSet(new TreeSet<>(topics));
             assigned = List.copyOf(assigned);
             target = List.copyOf(target);
-            inHand = List.copyOf(inHand);
+            inFlight = List.copyOf(inFlight);
         }
     }
 }

@@ -35,6 +35,7 @@ public record GroupLag(
      * @param records from the committed offset to the end; without one, from the first record kept
      * @param behind from the timestamp of the first unprocessed record to that of the last
      * @param member the member that reads it
+     * @param inFlight the oldest record that the member was processing at its last heartbeat
      * @param problem why a value is unknown; empty if none is
      */
     public record Partition(
@@ -45,6 +46,6 @@ public record GroupLag(
             OptionalLong records,
             Optional<Duration> behind,
             Optional<String> member,
-            Optional<InFlightRecord> inHand,
+            Optional<InFlightRecord> inFlight,
             String problem) {}
 }

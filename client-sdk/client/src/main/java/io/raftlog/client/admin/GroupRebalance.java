@@ -10,7 +10,7 @@ import java.util.Optional;
  * <p>Immutable.
  *
  * @param epoch the group generation that began
- * @param member the member that caused it; empty if none did
+ * @param memberId the member that caused it; empty if none did
  * @param instanceId that member's name if it is a static member; empty for others
  * @param detail what happened, as text
  * @param partitionsMoved how many partitions changed owners or got their first one
@@ -21,7 +21,7 @@ public record GroupRebalance(
         Instant at,
         int epoch,
         Cause cause,
-        Optional<String> member,
+        Optional<String> memberId,
         String instanceId,
         String clientId,
         String detail,

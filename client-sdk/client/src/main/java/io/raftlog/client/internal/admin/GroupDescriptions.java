@@ -59,10 +59,10 @@ final class GroupDescriptions {
     private static GroupDescription.Member member(GroupMember member) {
         Map<ByteString, String> topics = new HashMap<>();
         member.getAssignedList().forEach(topic -> topics.put(topic.getTopicId(), topic.getName()));
-        List<InFlightRecord> inHand = member.getProgressList().stream()
+        List<InFlightRecord> inFlight = member.getProgressList().stream()
                 .filter(progress -> topics.containsKey(progress.getPartition().getTopicId()))
                 .flatMap(progress ->
-                        inHand(topics.getOrDefault(progress.getPartition().getTopicId(), ""), progress).stream())
+                        inFlight(topics.getOrDefault(progress.getPartition().getTopicId(), ""), progress).stream())
                 .toList();
         return new GroupDescription.Member(
                 member.getMemberId(),
@@ -77,7 +77,7 @@ final class GroupDescriptions {
                 time(member.getQuietMs()),
                 Duration.ofMillis(member.getIdleMs()),
                 member.getProgressTimeoutMs() > 0 ? time(member.getProgressTimeoutMs()) : Optional.empty(),
-                inHand);
+                inFlight);
     }
 
     private static List<TopicPartition> partitions(List<AssignedTopic> topics) {
@@ -88,7 +88,7 @@ final class GroupDescriptions {
         return partitions;
     }
 
-    private static Optional<InFlightRecord> inHand(String topic, MemberProgress progress) {
+    private static Optional<InFlightRecord> inFlight(String topic, MemberProgress progress) {
         return progress.getOffsetInHand() < 0
                 ? Optional.empty()
                 : Optional.of(new InFlightRecord(
@@ -119,7 +119,7 @@ final class GroupDescriptions {
                 offset(lag.getRecords()),
                 time(lag.getBehindMs()),
                 text(lag.getMemberId()),
-                lag.hasProgress() ? inHand(lag.getTopic(), lag.getProgress()) : Optional.empty(),
+                lag.hasProgress() ? inFlight(lag.getTopic(), lag.getProgress()) : Optional.empty(),
                 lag.hasError() ? ClientWire.decode(lag.getError()).toString() : "");
     }
 

@@ -28,11 +28,11 @@ final class GroupDelete extends ChangingSubcommand {
         try (RaftlogClient client = connect()) {
             // An unknown group is reported before the user is asked to confirm.
             GroupDescription found =
-                    Groups.ask(this, client, group, client.admin().describeGroup(group));
+                    Groups.await(this, client, group, client.admin().describeGroup(group));
             requireEmpty(found);
             if (!dryRun) {
-                confirm("This forgets how far the group " + group + " has come.", group);
-                Groups.ask(this, client, group, client.admin().deleteGroup(group));
+                confirm("This deletes the committed offsets of group " + group + ".", group);
+                Groups.await(this, client, group, client.admin().deleteGroup(group));
             }
             output().print(
                             new Deleted(group, !dryRun),

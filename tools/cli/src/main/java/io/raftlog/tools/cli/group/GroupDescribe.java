@@ -22,7 +22,7 @@ final class GroupDescribe extends Subcommand {
             CompletableFuture<GroupDescription> described = client.admin().describeGroup(group);
             CompletableFuture<GroupLag> lag = client.admin().groupLag(group);
             GroupView view =
-                    GroupView.of(Groups.ask(this, client, group, described), Groups.ask(this, client, group, lag));
+                    GroupView.of(Groups.await(this, client, group, described), Groups.await(this, client, group, lag));
             output().print(view, GroupView::lines);
         }
         return ExitCode.OK;

@@ -1,10 +1,12 @@
 package io.raftlog.tools.cli.group;
 
 import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cli.output.Table;
+import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -18,7 +20,7 @@ final class GroupMembers extends Subcommand {
     protected ExitCode run() throws Exception {
         try (RaftlogClient client = connect()) {
             List<GroupView.Member> members =
-                    Groups.ask(this, client, group, client.admin().describeGroup(group)).members().stream()
+                    Groups.await(this, client, group, client.admin().describeGroup(group)).members().stream()
                             .map(GroupView.Member::of)
                             .toList();
             if (members.isEmpty() && output().format().isText()) {
@@ -35,25 +37,19 @@ final class GroupMembers extends Subcommand {
                 ? new Table("MEMBER", "HOST", "EPOCH", "PARTITIONS", "TARGET", "QUIET", "ID", "SUBSCRIPTION")
                 : new Table("MEMBER", "HOST", "EPOCH", "PARTITIONS", "TARGET", "QUIET");
         for (GroupView.Member each : members) {
+            GroupDescription.Member member = each.member();
+            List<Object> row = new ArrayList<>(List.of(
+                    each.name(),
+                    member.host(),
+                    member.epoch(),
+                    member.assigned().size(),
+                    member.target().size(),
+                    Groups.duration(member.quiet())));
             if (output().isWide()) {
-                table.row(
-                        each.name(),
-                        each.host(),
-                        each.epoch(),
-                        each.assigned().size(),
-                        each.target().size(),
-                        GroupView.duration(each.quietMs()),
-                        each.memberId(),
-                        each.pattern() == null ? String.join(",", each.topics()) : each.pattern());
-            } else {
-                table.row(
-                        each.name(),
-                        each.host(),
-                        each.epoch(),
-                        each.assigned().size(),
-                        each.target().size(),
-                        GroupView.duration(each.quietMs()));
+                row.add(member.memberId());
+                row.add(member.pattern().orElse(String.join(",", member.topics())));
             }
+            table.row(row.toArray());
         }
         return table.lines();
     }

@@ -70,19 +70,20 @@ final class GroupResetOffsets extends ChangingSubcommand {
         OffsetReset.Target target = target();
         OffsetReset.Scope scope = scope();
         try (RaftlogClient client = connect()) {
-            OffsetReset reset = Groups.ask(
+            OffsetReset reset = Groups.await(
                     this,
                     client,
                     group,
                     client.admin().resetOffsets(group, scope, target, apply ? ChangeMode.APPLY : ChangeMode.DRY_RUN));
-            output().print(OffsetResetView.of(reset), view -> view.lines(next(view)));
+            output().print(reset, result -> new OffsetResetView(result).lines(next(result)));
         }
         return ExitCode.OK;
     }
 
-    private String next(OffsetResetView view) {
+    private String next(OffsetReset reset) {
         String undo = "raftlog group undo " + Names.shellWord(group) + " --apply";
-        if (view.moves().stream().allMatch(move -> move.problem().isEmpty()) && !view.changes()) {
+        if (reset.moves().stream().allMatch(move -> move.problem().isEmpty())
+                && !new OffsetResetView(reset).changes()) {
             return "the group has these offsets already";
         }
         return apply ? "undo:  " + undo : "apply:  " + command() + " --apply      (undo: " + undo + ")";

@@ -23,19 +23,20 @@ final class GroupUndo extends ChangingSubcommand {
     @Override
     protected ExitCode run() throws Exception {
         try (RaftlogClient client = connect()) {
-            OffsetReset undone = Groups.ask(
+            OffsetReset undone = Groups.await(
                     this,
                     client,
                     group,
                     client.admin().undoReset(group, apply ? ChangeMode.APPLY : ChangeMode.DRY_RUN));
             String of = undone.undoneResetAt().map(at -> "the reset of " + at).orElse("the last reset");
             output().print(
-                            OffsetResetView.of(undone),
-                            view -> view.lines(
-                                    apply
-                                            ? "undone: " + of
-                                            : "apply:  raftlog group undo " + Names.shellWord(group)
-                                                    + " --apply      (undoes " + of + ")"));
+                            undone,
+                            result -> new OffsetResetView(result)
+                                    .lines(
+                                            apply
+                                                    ? "undone: " + of
+                                                    : "apply:  raftlog group undo " + Names.shellWord(group)
+                                                            + " --apply      (undoes " + of + ")"));
         }
         return ExitCode.OK;
     }

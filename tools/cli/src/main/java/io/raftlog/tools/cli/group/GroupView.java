@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli.group;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.GroupState;
@@ -18,11 +19,11 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The output of {@code group describe}: who reads which partition, how far, and why the group is behind.
+ * The output of {@code group describe}: reader reads which partition, how far, and why the group is behind.
  *
- * @param lagRecords of all partitions; null if it is unknown for one of them
- * @param behindMs of the partition that is furthest behind; null if unknown
- * @param caughtUpInMs at the current pace; null if never or unknown
+ * @param lagRecords of all partitions; empty if it is unknown for one of them
+ * @param behindMs of the partition that is furthest behind; empty if unknown
+ * @param caughtUpInMs at the current pace; empty if never or unknown
  * @param why the most important problem; empty if there is none
  */
 record GroupView(
@@ -33,9 +34,9 @@ record GroupView(
         int coordinator,
         long heartbeatIntervalMs,
         long sessionTimeoutMs,
-        @Nullable Long lagRecords,
-        @Nullable Long behindMs,
-        @Nullable Long caughtUpInMs,
+        OptionalLong lagRecords,
+        Optional<Long> behindMs,
+        Optional<Long> caughtUpInMs,
         List<Partition> partitions,
         List<Member> members,
         String why) {
@@ -43,59 +44,29 @@ record GroupView(
     private static final Duration SLOW = Duration.ofSeconds(10);
 
     /**
-     * @param committed null if nothing is committed
-     * @param first null if unknown, as are the next three
+     * @param committed empty if nothing is committed
+     * @param first empty if unknown, as are the next three
      * @param member the name of its reader; null if it has none
-     * @param inHand the offset of the record being processed; null if none is
+     * @param inHand the offset of the record being processed; empty if none is
      * @param state {@code ok} or the problem
      */
     record Partition(
             String topic,
             int partition,
-            @Nullable Long committed,
-            @Nullable Long first,
-            @Nullable Long end,
-            @Nullable Long lag,
-            @Nullable Long behindMs,
+            OptionalLong committed,
+            OptionalLong first,
+            OptionalLong end,
+            OptionalLong lag,
+            Optional<Long> behindMs,
             @Nullable String member,
-            @Nullable Long inHand,
-            @Nullable Long inHandMs,
+            Optional<Long> inHand,
+            Optional<Long> inHandMs,
             String state) {}
 
-    /**
-     * @param quietMs the time since its last heartbeat; null if there was none since the coordinator moved
-     * @param idleMs the time since its application last polled, committed, or finished a record
-     * @param progressTimeoutMs after being idle for this long, it loses its partitions to others; null if never
-     */
-    record Member(
-            String name,
-            String memberId,
-            @Nullable String instanceId,
-            String clientId,
-            String host,
-            int epoch,
-            List<String> topics,
-            @Nullable String pattern,
-            List<TopicPartition> assigned,
-            List<TopicPartition> target,
-            @Nullable Long quietMs,
-            long idleMs,
-            @Nullable Long progressTimeoutMs) {
+    /** The SDK's description of a member, and its name in tables. */
+    record Member(String name, @JsonUnwrapped GroupDescription.Member member) {
         static Member of(GroupDescription.Member member) {
-            return new Member(
-                    Groups.name(member),
-                    member.memberId(),
-                    member.instanceId().orElse(null),
-                    member.clientId(),
-                    member.host(),
-                    member.epoch(),
-                    member.topics().stream().sorted().toList(),
-                    member.pattern().orElse(null),
-                    member.assigned(),
-                    member.target(),
-                    millis(member.quiet()),
-                    member.idle().toMillis(),
-                    millis(member.progressTimeout()));
+            return new Member(Groups.name(member), member);
         }
     }
 
@@ -117,7 +88,7 @@ record GroupView(
                 group.coordinatorId(),
                 group.heartbeatInterval().toMillis(),
                 group.sessionTimeout().toMillis(),
-                orNull(lag.records()),
+                lag.records(),
                 millis(lag.behind()),
                 millis(lag.caughtUpIn()),
                 partitions,
@@ -127,19 +98,18 @@ record GroupView(
 
     private static Partition partition(
             GroupLag.Partition lag, Map<String, String> names, Map<TopicPartition, String> targets, GroupState state) {
-        String member =
-                lag.member().map(id -> names.getOrDefault(id, id.toString())).orElse(null);
+        String member = lag.member().map(id -> names.getOrDefault(id, id)).orElse(null);
         return new Partition(
                 lag.partition().topic(),
                 lag.partition().partition(),
-                orNull(lag.committed()),
-                orNull(lag.firstOffset()),
-                orNull(lag.endOffset()),
-                orNull(lag.records()),
+                lag.committed(),
+                lag.firstOffset(),
+                lag.endOffset(),
+                lag.records(),
                 millis(lag.behind()),
                 member,
-                lag.inHand().map(InFlightRecord::offset).orElse(null),
-                millis(lag.inHand().map(InFlightRecord::since)),
+                lag.inFlight().map(InFlightRecord::offset),
+                millis(lag.inFlight().map(InFlightRecord::since)),
                 state(lag, member, targets.get(lag.partition()), state));
     }
 
@@ -155,7 +125,7 @@ record GroupView(
             return Units.count(deleted) + " records deleted before they were read";
         }
         if (isSlow(lag)) {
-            return "SLOW: " + inHand(lag.inHand().orElseThrow());
+            return "SLOW: " + describe(lag.inFlight().orElseThrow());
         }
         if (target != null && !target.equals(member)) {
             return (member == null ? "waits for " : "moves to ") + target;
@@ -164,59 +134,54 @@ record GroupView(
             return "no member reads it";
         }
         if (member == null && lag.committed().isEmpty() && lag.records().orElse(0) > 0) {
-            return "nothing committed: all that is kept counts";
+            return "nothing committed: lag counts from the log start";
         }
         return "ok";
     }
 
     private static boolean isSlow(GroupLag.Partition lag) {
-        return lag.inHand()
+        return lag.inFlight()
                 .filter(record -> record.since().compareTo(SLOW) >= 0)
                 .isPresent();
     }
 
-    private static String inHand(InFlightRecord record) {
-        return "record " + record.offset() + " in hand for " + Units.duration(record.since());
+    private static String describe(InFlightRecord record) {
+        return "record " + record.offset() + " in progress for " + Units.duration(record.since());
     }
 
     private static String why(GroupDescription group, GroupLag lag, Map<String, String> names) {
         if (group.members().isEmpty()) {
-            return lag.records().orElse(1) > 0 ? "no member runs" : "";
+            return lag.records().orElse(1) > 0 ? "no member is running" : "";
         }
-        Optional<String> hung = group.members().stream()
+        Optional<String> stalled = group.members().stream()
                 .filter(member -> member.idle().compareTo(SLOW) >= 0)
                 .max(Comparator.comparing(GroupDescription.Member::idle))
-                .map(GroupView::hung);
+                .map(GroupView::stalled);
         for (GroupDescription.Member member : group.members()) {
             Duration quiet = member.quiet().orElse(Duration.ZERO);
             if (quiet.compareTo(group.sessionTimeout().dividedBy(2)) > 0) {
-                return Groups.name(member) + " was not heard of for " + Units.duration(quiet) + "; after "
+                return Groups.name(member) + " has sent no heartbeat for " + Units.duration(quiet) + "; after "
                         + Units.duration(group.sessionTimeout()) + " its partitions go to others";
             }
         }
         Optional<GroupLag.Partition> slowest = lag.partitions().stream()
                 .filter(GroupView::isSlow)
-                .max((a, b) -> a.inHand()
-                        .orElseThrow()
-                        .since()
-                        .compareTo(b.inHand().orElseThrow().since()));
+                .max(Comparator.comparing(each -> each.inFlight().orElseThrow().since()));
         if (slowest.isPresent()) {
-            InFlightRecord record = slowest.get().inHand().orElseThrow();
-            String who = slowest.get()
-                    .member()
-                    .map(id -> names.getOrDefault(id, id.toString()))
-                    .orElse("its reader");
-            return hung.orElse(who + " is slow, and gets on") + ". See what it works on:  raftlog consume "
+            InFlightRecord record = slowest.get().inFlight().orElseThrow();
+            String reader =
+                    slowest.get().member().map(id -> names.getOrDefault(id, id)).orElse("its reader");
+            return stalled.orElse(reader + " is slow but making progress") + ". See what it works on:  raftlog consume "
                     + record.partition().topic() + " -p " + record.partition().partition() + " --from "
                     + record.offset() + " -n 1";
         }
-        if (hung.isPresent()) {
-            return hung.get();
+        if (stalled.isPresent()) {
+            return stalled.get();
         }
         return group.members().stream()
                 .filter(member -> !member.target().containsAll(member.assigned()))
                 .findFirst()
-                .map(member -> "others wait for " + Groups.name(member) + " to let go of "
+                .map(member -> "others wait for " + Groups.name(member) + " to revoke "
                         + Units.plural(
                                 (int) member.assigned().stream()
                                         .filter(each -> !member.target().contains(each))
@@ -225,7 +190,7 @@ record GroupView(
                 .orElse("");
     }
 
-    private static String hung(GroupDescription.Member member) {
+    private static String stalled(GroupDescription.Member member) {
         return Groups.name(member) + " has made no progress for " + Units.duration(member.idle())
                 + member.progressTimeout()
                         .map(timeout -> "; after " + Units.duration(timeout) + " its partitions go to other members")
@@ -236,19 +201,21 @@ record GroupView(
     List<String> lines() {
         List<String> lines = new ArrayList<>();
         lines.add(groupId + "   " + state + "   " + Units.plural(members.size(), "member") + "   "
-                + lag(lagRecords)
-                + (behindMs == null || behindMs == 0 ? "" : " · " + duration(behindMs) + " behind")
-                + (caughtUpInMs == null || caughtUpInMs == 0 ? "" : " · catches up in ~" + duration(caughtUpInMs)));
+                + Groups.lag(lagRecords)
+                + behindMs.filter(ms -> ms > 0)
+                        .map(ms -> " · " + Units.duration(Duration.ofMillis(ms)) + " behind")
+                        .orElse("")
+                + Groups.caughtUpIn(caughtUpInMs.map(Duration::ofMillis)));
         if (!partitions.isEmpty()) {
             Table table = new Table("TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "BEHIND", "MEMBER", "STATE");
             for (Partition each : partitions) {
                 table.row(
                         each.topic(),
                         each.partition(),
-                        each.committed(),
-                        each.end(),
-                        orUnknown(each.lag()),
-                        duration(each.behindMs()),
+                        Groups.orElse(each.committed(), "-"),
+                        Groups.orElse(each.end(), "-"),
+                        Groups.orElse(each.lag(), "unknown"),
+                        Groups.duration(each.behindMs().map(Duration::ofMillis)),
                         each.member(),
                         each.state());
             }
@@ -260,23 +227,7 @@ record GroupView(
         return lines;
     }
 
-    static String duration(@Nullable Long millis) {
-        return millis == null ? "-" : millis == 0 ? "0" : Units.duration(Duration.ofMillis(millis));
-    }
-
-    static String lag(@Nullable Long records) {
-        return records == null ? "lag unknown" : "lag " + Units.count(records) + " records";
-    }
-
-    static String orUnknown(@Nullable Long records) {
-        return records == null ? "unknown" : records.toString();
-    }
-
-    private static @Nullable Long millis(Optional<Duration> duration) {
-        return duration.map(Duration::toMillis).orElse(null);
-    }
-
-    static @Nullable Long orNull(OptionalLong offset) {
-        return offset.isPresent() ? (Long) offset.getAsLong() : null;
+    private static Optional<Long> millis(Optional<Duration> duration) {
+        return duration.map(Duration::toMillis);
     }
 }

@@ -7,24 +7,28 @@ import io.raftlog.client.error.RefusedException;
 import io.raftlog.metadata.DidYouMean;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
+import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.CommandFailure;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
-/** What the group commands share. */
+/** Lookups and formats that the group commands share. */
 final class Groups {
     private static final int ID_CHARACTERS = 8;
 
     private Groups() {}
 
-    /** Waits for the answer. An unknown group is reported with similar names. */
-    static <T> T ask(Subcommand command, RaftlogClient client, String group, CompletableFuture<T> answer)
+    /** Waits for the response. An unknown group is reported with similar names. */
+    static <T> T await(Subcommand command, RaftlogClient client, String group, CompletableFuture<T> response)
             throws Exception {
         try {
-            return command.await(answer);
+            return command.await(response);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RefusedException refused && refused.code() == ErrorCode.UNKNOWN_GROUP) {
                 throw unknown(
@@ -39,17 +43,37 @@ final class Groups {
     }
 
     private static CommandFailure unknown(String group, List<String> all, String cluster) {
-        List<String> advice = new ArrayList<>();
-        List<String> meant = DidYouMean.closest(group, all);
-        if (!meant.isEmpty()) {
-            advice.add("did you mean: "
-                    + String.join(", ", meant.stream().map(Names::shellWord).toList()));
+        List<String> hints = new ArrayList<>();
+        List<String> similar = DidYouMean.closest(group, all);
+        if (!similar.isEmpty()) {
+            hints.add("did you mean: "
+                    + String.join(", ", similar.stream().map(Names::shellWord).toList()));
         }
-        advice.add("all there are:  raftlog group list");
+        hints.add("list all groups:  raftlog group list");
         return CommandFailure.of(
                 ErrorCode.UNKNOWN_GROUP,
                 "group \"" + Names.printable(group) + "\" does not exist on the cluster at " + cluster + ".",
-                advice.toArray(String[]::new));
+                hints.toArray(String[]::new));
+    }
+
+    static String duration(Optional<Duration> duration) {
+        return duration.map(value -> value.isZero() ? "0" : Units.duration(value))
+                .orElse("-");
+    }
+
+    static String lag(OptionalLong records) {
+        return records.isEmpty() ? "lag unknown" : "lag " + Units.count(records.getAsLong()) + " records";
+    }
+
+    /** The estimated time to catch up, to be appended to a summary line; empty if it is zero or unknown. */
+    static String caughtUpIn(Optional<Duration> estimate) {
+        return estimate.filter(value -> !value.isZero())
+                .map(value -> " · catches up in ~" + Units.duration(value))
+                .orElse("");
+    }
+
+    static String orElse(OptionalLong number, String absent) {
+        return number.isPresent() ? Long.toString(number.getAsLong()) : absent;
     }
 
     /** The name of a member in tables: its static name, else its client id and the beginning of its member id. */

@@ -139,6 +139,7 @@ public final class Json {
                         .addSerializer(Double.class, new ThreeDigits())
                         .addSerializer(double.class, new ThreeDigits()))
                 .addModule(new Jdk8Module())
+                .addModule(new SdkJsonModule())
                 .visibility(PropertyAccessor.IS_GETTER, JsonAutoDetect.Visibility.NONE)
                 .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
                 .disable(SerializationFeature.FAIL_ON_EMPTY_BEANS)

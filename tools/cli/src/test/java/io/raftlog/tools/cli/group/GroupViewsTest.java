@@ -101,24 +101,24 @@ class GroupViewsTest {
                         "billing   STABLE   2 members   lag 8,812 records · 41.0 s behind · catches up in ~20.0 s",
                         "TOPIC   PARTITION  COMMITTED  END     LAG   BEHIND  MEMBER  STATE",
                         "orders  0          201400     201442  42    400 ms  bill-a  ok",
-                        "orders  4          191200     199970  8770  41.0 s  bill-c  SLOW: record 191201 in hand for"
+                        "orders  4          191200     199970  8770  41.0 s  bill-c  SLOW: record 191201 in progress for"
                                 + " 38.0 s",
-                        "why: bill-c is slow, and gets on. See what it works on:  raftlog consume orders -p 4 --from"
+                        "why: bill-c is slow but making progress. See what it works on:  raftlog consume orders -p 4 --from"
                                 + " 191201 -n 1");
         assertThat(Json.line(view.partitions().get(1)))
                 .isEqualTo("{\"topic\":\"orders\",\"partition\":4,\"committed\":191200,\"first\":0,\"end\":199970,"
                         + "\"lag\":8770,\"behindMs\":41000,\"member\":\"bill-c\",\"inHand\":191201,\"inHandMs\":38000,"
-                        + "\"state\":\"SLOW: record 191201 in hand for 38.0 s\"}");
+                        + "\"state\":\"SLOW: record 191201 in progress for 38.0 s\"}");
         assertThat(Json.line(view.members().get(0)))
                 .isEqualTo("{\"name\":\"bill-a\",\"memberId\":\"aaaaaaaa-0000-4000-8000-000000000000\","
                         + "\"instanceId\":\"bill-a\",\"clientId\":\"raftlog-java\",\"host\":\"10.0.0.1\",\"epoch\":7,"
                         + "\"topics\":[\"orders\"],\"pattern\":null,\"assigned\":[{\"topic\":\"orders\","
                         + "\"partition\":0}],\"target\":[{\"topic\":\"orders\",\"partition\":0}],\"quietMs\":1000,"
-                        + "\"idleMs\":0,\"progressTimeoutMs\":300000}");
+                        + "\"idleMs\":0,\"progressTimeoutMs\":300000,\"inFlight\":[]}");
     }
 
     @Test
-    void aMemberThatDoesNotGetOnIsNamedWithWhatBecomesOfIt() {
+    void aStalledMemberIsNamedWithItsProgressTimeout() {
         GroupView view = GroupView.of(
                 group(
                         member(A, "bill-a", ZERO, Duration.ofSeconds(1)),
@@ -139,16 +139,24 @@ class GroupViewsTest {
                 lag(Optional.of(new InFlightRecord(FOUR, 1, Duration.ofMinutes(1)))));
 
         assertThat(view.why())
-                .isEqualTo("bill-a was not heard of for 20.0 s; after 30.0 s its partitions go to others");
+                .isEqualTo("bill-a has sent no heartbeat for 20.0 s; after 30.0 s its partitions go to others");
+    }
+
+    @Test
+    void theLagIsPrintedWithFlatPartitionsAndTimesInMilliseconds() {
+        assertThat(Json.line(lag(Optional.empty())))
+                .startsWith("{\"groupId\":\"billing\",\"state\":\"STABLE\",\"records\":8812,\"behindMs\":41000,"
+                        + "\"caughtUpInMs\":20000,\"partitions\":[{\"topic\":\"orders\",\"partition\":0,"
+                        + "\"committed\":201400,\"first\":0,\"end\":201442,\"lag\":42,\"behindMs\":400,");
     }
 
     @Test
     void aGroupWithoutMembersSaysSo() {
-        assertThat(GroupView.of(group(), lag(Optional.empty())).why()).isEqualTo("no member runs");
+        assertThat(GroupView.of(group(), lag(Optional.empty())).why()).isEqualTo("no member is running");
     }
 
     @Test
-    void whatIsNotKnownIsNoNumber() {
+    void unknownValuesAreNotShownAsNumbers() {
         GroupLag.Partition lost = new GroupLag.Partition(
                 FOUR,
                 OptionalLong.empty(),
@@ -174,19 +182,20 @@ class GroupViewsTest {
                         "billing   EMPTY   0 members   lag unknown",
                         "TOPIC   PARTITION  COMMITTED  END  LAG      BEHIND  MEMBER  STATE",
                         "orders  4          -          -    unknown  -       -       RL-2001 it has no leader",
-                        "why: no member runs");
+                        "why: no member is running");
         assertThat(Json.line(view)).contains("\"lagRecords\":null").contains("\"end\":null,\"lag\":null");
     }
 
     @Test
-    void aPlanSaysWhatWillBeProcessedAgainAndWhatLeftOut() {
-        OffsetResetView plan = OffsetResetView.of(new OffsetReset(
+    void aPlanCountsReprocessedAndSkippedRecords() {
+        var reset = new OffsetReset(
                 "billing",
                 false,
                 List.of(
                         new OffsetReset.Move(ZERO, OptionalLong.of(201_442), OptionalLong.of(196_300), 0, 201_442, ""),
                         new OffsetReset.Move(FOUR, OptionalLong.empty(), OptionalLong.of(20), 5, 100, "")),
-                Optional.empty()));
+                Optional.empty());
+        var plan = new OffsetResetView(reset);
 
         assertThat(plan.changes()).isTrue();
         assertThat(plan.lines("apply:  raftlog group reset-offsets billing --to @-1h --apply"))
@@ -197,20 +206,19 @@ class GroupViewsTest {
                         "orders  0          201442  196300  -5142",
                         "orders  4          -       20      +15",
                         "apply:  raftlog group reset-offsets billing --to @-1h --apply");
-        assertThat(Json.line(plan))
+        assertThat(Json.line(reset))
                 .isEqualTo(
                         "{\"groupId\":\"billing\",\"applied\":false,\"moves\":[{\"topic\":\"orders\",\"partition\":0,"
                                 + "\"now\":201442,\"then\":196300,\"first\":0,\"end\":201442,\"problem\":\"\"},"
                                 + "{\"topic\":\"orders\",\"partition\":4,\"now\":null,\"then\":20,\"first\":5,\"end\":100,"
-                                + "\"problem\":\"\"}]}");
+                                + "\"problem\":\"\"}],\"undoneResetAt\":null}");
     }
 
     @Test
-    void whoIsThereAlreadyDoesNotMove() {
+    void aResetToTheCommittedOffsetChangesNothing() {
         OffsetReset.Move stays = new OffsetReset.Move(ZERO, OptionalLong.of(20), OptionalLong.of(20), 0, 100, "");
 
-        assertThat(OffsetResetView.of(new OffsetReset("billing", false, List.of(stays), Optional.empty()))
-                        .changes())
+        assertThat(new OffsetResetView(new OffsetReset("billing", false, List.of(stays), Optional.empty())).changes())
                 .isFalse();
     }
 }
