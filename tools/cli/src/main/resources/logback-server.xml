@@ -14,9 +14,9 @@
       <maxFileSize>10MB</maxFileSize>
     </triggeringPolicy>
     <encoder class="${encoder.${raftlog.log.format:-text}}">
-      <!-- For text alone. Messages contain ids that clients choose: none may pose as a record, or control a terminal. -->
+      <!-- Text only. Messages contain ids that clients choose: none may pose as a record, or control a terminal. -->
       <pattern>%d{"yyyy-MM-dd'T'HH:mm:ss.SSS'Z'",UTC} %-5level [%thread] %logger{30}: %replace(%replace(%msg){'\n','$0    '}%n%ex){'[\p{Cc}\u202a-\u202e\u2066-\u2069&amp;&amp;[^\n\t]]|\n(?=\d+-\d+-\d+T)','?'}%nopex</pattern>
-      <!-- For JSON alone. -->
+      <!-- JSON only. -->
       <withFormattedMessage>true</withFormattedMessage>
       <withMessage>false</withMessage>
       <withArguments>false</withArguments>
@@ -25,7 +25,7 @@
       <withNanoseconds>false</withNanoseconds>
     </encoder>
   </appender>
-  <!-- What an operator should know now. -->
+  <!-- Notices for operators also go to standard error. -->
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>
@@ -36,9 +36,9 @@
     <appender-ref ref="stderr"/>
   </logger>
   <logger name="org.apache.ratis" level="WARN"/>
-  <!-- Tells of each attempt of a proposal, twenty a second while a group has no leader; who proposed tells of the end. -->
+  <!-- Logs every retry of a proposal, 20 per second while a group has no leader. The proposer logs the outcome. -->
   <logger name="org.apache.ratis.client.impl.OrderedAsync" level="OFF"/>
-  <!-- Warns where there is only a loopback interface; channels are told apart by random bytes then, which is as good. -->
+  <!-- Warns if there is only a loopback interface. Netty then uses random bytes for channel ids, which is harmless. -->
   <logger name="io.netty.util.internal.MacAddressUtil" level="ERROR"/>
   <root level="${raftlog.log.level:-INFO}">
     <appender-ref ref="file"/>

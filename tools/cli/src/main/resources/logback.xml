@@ -7,7 +7,7 @@
       <pattern>%level %logger{0}: %msg%n%ex{short}</pattern>
     </encoder>
   </appender>
-  <!-- What a library has to say is said by the command, in its own words. -->
+  <!-- Libraries log only errors, because commands report failures themselves. -->
   <logger name="io.raftlog" level="${raftlog.log.level:-WARN}"/>
   <root level="${raftlog.log.level:-ERROR}">
     <appender-ref ref="stderr"/>

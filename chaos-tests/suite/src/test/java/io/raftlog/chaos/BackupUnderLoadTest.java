@@ -71,10 +71,10 @@ class BackupUnderLoadTest {
             committedBefore = Map.copyOf(committed);
             Backup.of(client, folder.resolve("backups"), Set.of(), new Backup.Listener() {
                 @Override
-                public void copied(int bytes) {}
+                public void onRead(int bytes) {}
 
                 @Override
-                public void say(String line) {}
+                public void warn(String line) {}
             });
             assertThat(count(acknowledged)).as("written meanwhile").isGreaterThan(count(before));
 

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,14 +22,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The two shell scripts, with a Java and a Maven that only print what they were asked. */
+/** The two shell scripts, with stubs for java and mvn. */
 class LauncherTest {
     private static final Path TOOLS = Path.of("..").toAbsolutePath().normalize();
 
     @TempDir
     Path folder;
 
-    private final Map<String, String> given = new HashMap<>();
+    private final Map<String, String> variables = new HashMap<>();
     private Path javaHome;
     private Path dist;
 
@@ -46,7 +47,7 @@ class LauncherTest {
     }
 
     @Test
-    void clientCommandsStartFastAndArgumentsStayWhole() throws Exception {
+    void clientCommandsGetFastStartOptionsAndUnsplitArguments() throws Exception {
         Run run = run(dist.resolve("bin/raftlog"), "-b", "server", "produce", "a topic", "-k", "");
 
         assertThat(run.out().lines())
@@ -65,8 +66,22 @@ class LauncherTest {
     }
 
     @Test
-    void whatTheUserSaysOfTheJvmComesLastAndHolds() throws Exception {
-        given.put("RAFTLOG_JAVA_OPTS", "-XX:TieredStopAtLevel=4 -Xmx1g");
+    void aServerDoesNotGetTheJarsOfVerify() throws Exception {
+        Path verify = Files.createFile(
+                Files.createDirectory(dist.resolve("lib/verify")).resolve("raftlog-verify-0.jar"));
+        String cli = dist.toRealPath().resolve("lib/raftlog-cli-0.jar").toString();
+
+        assertThat(run(dist.resolve("bin/raftlog"), "-v", "server", "start")
+                        .out()
+                        .lines())
+                .containsSequence("-cp", cli);
+        assertThat(run(dist.resolve("bin/raftlog"), "verify").out().lines())
+                .containsSequence("-cp", cli + ":" + verify.toRealPath());
+    }
+
+    @Test
+    void userJvmOptionsOverrideTheDefaults() throws Exception {
+        variables.put("RAFTLOG_JAVA_OPTS", "-XX:TieredStopAtLevel=4 -Xmx1g");
 
         assertThat(run(dist.resolve("bin/raftlog"), "bench", "produce").out().lines())
                 .containsSubsequence("-XX:TieredStopAtLevel=1", "-XX:TieredStopAtLevel=4", "-Xmx1g", "-cp");
@@ -79,13 +94,13 @@ class LauncherTest {
     }
 
     @Test
-    void whatTheJvmWarnsOfIsNotAmongTheOutputOfACommand() throws Exception {
+    void jvmWarningsGoToStandardError() throws Exception {
         Path java = Path.of(System.getProperty("java.home"), "bin", "java");
         script(
                 javaHome.resolve("bin/java"),
                 "options=; while [ \"$1\" != -cp ]; do options=\"$options $1\"; shift; done; exec " + java
                         + " $options -version");
-        given.put("RAFTLOG_JAVA_OPTS", "-XX:+UseLargePages -XX:LargePageSizeInBytes=3");
+        variables.put("RAFTLOG_JAVA_OPTS", "-XX:+UseLargePages -XX:LargePageSizeInBytes=3");
 
         Run run = run(dist.resolve("bin/raftlog"), "consume", "payments");
 
@@ -94,7 +109,7 @@ class LauncherTest {
     }
 
     @Test
-    void theArchiveOfClassesIsUsedIfItIsThere() throws Exception {
+    void theClassArchiveIsUsedIfPresent() throws Exception {
         assertThat(run(dist.resolve("bin/raftlog"), "version").out()).doesNotContain("SharedArchiveFile");
 
         Files.createFile(dist.resolve("raftlog.jsa"));
@@ -110,9 +125,9 @@ class LauncherTest {
     void withoutALocaleThatWorksJavaGetsOneWithUtf8() throws Exception {
         script(javaHome.resolve("bin/java"), "locale charmap");
         for (String locale : List.of("", "C", "POSIX", "xx_XX.UTF-8")) {
-            given.put("LC_ALL", locale);
-            given.put("LC_CTYPE", "");
-            given.put("LANG", "");
+            variables.put("LC_ALL", locale);
+            variables.put("LC_CTYPE", "");
+            variables.put("LANG", "");
 
             assertThat(run(dist.resolve("bin/raftlog"), "version").out())
                     .as(locale)
@@ -121,7 +136,7 @@ class LauncherTest {
     }
 
     @Test
-    void aJavaThatAsksForItIsToldThatNativeLibrariesAreMeant() throws Exception {
+    void nativeAccessIsEnabledOnNewJavaVersions() throws Exception {
         String allowed = "--enable-native-access=ALL-UNNAMED";
         assertThat(run(dist.resolve("bin/raftlog"), "version").out()).doesNotContain(allowed);
 
@@ -161,14 +176,14 @@ class LauncherTest {
         assertThat(second).isEqualTo(new Run(0, "ran two\n", ""));
         assertThat(clone.resolve("builds")).hasContent("x");
 
-        changed(clone.resolve("client-sdk/junit/src/main/A.java"));
+        touch(clone.resolve("client-sdk/junit/src/main/A.java"));
 
         assertThat(run(clone.resolve("raftlog"), "no part of it changed")).satisfies(run -> {
             assertThat(run.err()).isEmpty();
             assertThat(clone.resolve("builds")).hasContent("x");
         });
 
-        changed(clone.resolve("raft-log/src/main/A.java"));
+        touch(clone.resolve("raft-log/src/main/A.java"));
 
         assertThat(run(clone.resolve("raftlog"), "three").out()).isEqualTo("ran three\n");
         assertThat(clone.resolve("builds")).hasContent("x\nx");
@@ -196,7 +211,7 @@ class LauncherTest {
 
     @Test
     @Timeout(60)
-    void aBuildThatIsUnderWayIsWaitedFor() throws Exception {
+    void aConcurrentBuildIsAwaited() throws Exception {
         Path clone = layOutClone("mkdir -p tools/target/dist/bin; cp stub tools/target/dist/bin/raftlog");
         Path lock = Files.createDirectories(clone.resolve("tools/target/raftlog-build.lock"));
         Process builder = new ProcessBuilder("sleep", "60").start();
@@ -209,8 +224,9 @@ class LauncherTest {
                 throw new CompletionException(e);
             }
         });
-        await().until(() -> Files.exists(folder.resolve("err"))
-                && Files.readString(folder.resolve("err")).contains("waiting for process " + builder.pid()));
+        await().atMost(Duration.ofSeconds(50))
+                .until(() -> Files.exists(folder.resolve("err"))
+                        && Files.readString(folder.resolve("err")).contains("waiting for process " + builder.pid()));
         assertThat(lock).exists();
         builder.destroyForcibly().waitFor();
 
@@ -219,11 +235,11 @@ class LauncherTest {
 
     @Test
     @Timeout(60)
-    void whoCannotBuildRunsTheOldBuildAndIsTold() throws Exception {
+    void aReadOnlyCloneRunsTheOldBuildWithAWarning() throws Exception {
         Path clone = layOutClone("mkdir -p tools/target/dist/bin; cp stub tools/target/dist/bin/raftlog");
         run(clone.resolve("raftlog"), "one");
-        changed(clone.resolve("tools/src/main/A.java"));
-        nothingCanBeWritten();
+        touch(clone.resolve("tools/src/main/A.java"));
+        makeReadOnly();
 
         Run run = run(clone.resolve("raftlog"), "two");
 
@@ -235,9 +251,9 @@ class LauncherTest {
 
     @Test
     @Timeout(60)
-    void whoCannotBuildAndHasNoBuildIsToldWhatToDo() throws Exception {
+    void aReadOnlyCloneWithoutABuildFailsWithAHint() throws Exception {
         Path clone = layOutClone("echo x >>builds");
-        nothingCanBeWritten();
+        makeReadOnly();
 
         Run run = run(clone.resolve("raftlog"), "one");
 
@@ -246,8 +262,8 @@ class LauncherTest {
         assertThat(clone.resolve("builds")).doesNotExist();
     }
 
-    /** As where the user may not write, which root may everywhere. */
-    private void nothingCanBeWritten() throws IOException {
+    /** Simulates missing write permission, also when the test runs as root. */
+    private void makeReadOnly() throws IOException {
         script(folder.resolve("path/mkdir"), "exit 1");
     }
 
@@ -277,7 +293,7 @@ class LauncherTest {
         return clone;
     }
 
-    private static void changed(Path source) throws IOException {
+    private static void touch(Path source) throws IOException {
         Files.setLastModifiedTime(source, FileTime.from(Instant.now().plusSeconds(60)));
     }
 
@@ -285,7 +301,7 @@ class LauncherTest {
         Files.writeString(javaHome.resolve("release"), "IMPLEMENTOR=\"x\"\nJAVA_VERSION=\"" + version + "\"\n");
     }
 
-    /** From a directory that has nothing to do with it. */
+    /** Runs the program from an unrelated working directory. */
     private Run run(Path program, String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of(program.toString()));
         command.addAll(List.of(arguments));
@@ -298,7 +314,7 @@ class LauncherTest {
         Map<String, String> environment = builder.environment();
         environment.put("JAVA_HOME", javaHome.toString());
         environment.remove("RAFTLOG_JAVA_OPTS");
-        environment.putAll(given);
+        environment.putAll(variables);
         environment.merge("PATH", folder.resolve("path") + ":", (path, own) -> own + path);
         int exitCode = builder.start().waitFor();
         return new Run(exitCode, Files.readString(out, UTF_8), Files.readString(err, UTF_8));

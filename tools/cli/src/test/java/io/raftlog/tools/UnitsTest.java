@@ -17,7 +17,7 @@ class UnitsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "5", "s", "5 s", "5sx", "x5s", "-5s"})
-    void whatIsNoDurationIsRefusedWithExamples(String text) {
+    void anInvalidDurationIsRefusedWithExamples(String text) {
         assertThatThrownBy(() -> Units.parseDuration(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("\"" + text + "\"")
@@ -26,13 +26,13 @@ class UnitsTest {
 
     @ParameterizedTest
     @CsvSource({"0,0", "1024,1024", "1KB,1000", "1kb,1000", "1K,1000", "64KiB,65536", "2MiB,2097152", "1GB,1000000000"})
-    void decimalAndBinarySizesAreToldApart(String text, long bytes) {
+    void decimalAndBinarySizesDiffer(String text, long bytes) {
         assertThat(Units.parseBytes(text)).isEqualTo(bytes);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "KB", "1.5KB", "-1", "1XB"})
-    void whatIsNoSizeIsRefused(String text) {
+    void anInvalidSizeIsRefused(String text) {
         assertThatThrownBy(() -> Units.parseBytes(text)).isInstanceOf(IllegalArgumentException.class);
     }
 

@@ -70,7 +70,7 @@ final class VerifyHistory extends Subcommand {
 
     private History read() {
         try (InputStream in =
-                Gzip.unpackedIfPacked(file.equals("-") ? stdio().in() : Files.newInputStream(path(file)))) {
+                Gzip.maybeDecompress(file.equals("-") ? stdio().in() : Files.newInputStream(path(file)))) {
             return HistoryReader.read(in);
         } catch (BadHistoryException e) {
             throw CommandFailure.usage((file.equals("-") ? "the history" : file) + ", " + e.getMessage());

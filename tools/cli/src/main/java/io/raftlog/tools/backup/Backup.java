@@ -29,57 +29,57 @@ import java.util.concurrent.ConcurrentHashMap;
  * One backup of a running cluster. Offsets of groups are read first, and then each partition up to its end at that time. So
  * no group is ahead of the records, and everything that was acknowledged before the backup began is in it.
  *
- * <p>Confined to one thread, but for the partitions that are copied at the same time.
+ * <p>Confined to one thread, except that partitions are copied in parallel.
  */
 public final class Backup {
     /** What a finished backup contains. */
-    public record Done(Path folder, Manifest manifest) {}
+    public record Result(Path folder, Manifest manifest) {}
 
-    /** Told about the backup by several threads. */
+    /** Receives the progress of a backup. Called by several threads. */
     public interface Listener {
-        /** So many bytes were read from the cluster. The next ones are read once this returns. */
-        void copied(int bytes);
+        /** Called after each read. Blocking here throttles the backup. */
+        void onRead(int bytes);
 
-        void say(String line);
+        void warn(String line);
     }
 
-    private static final Duration BETWEEN_NOTES = Duration.ofSeconds(10);
+    private static final Duration CHECKPOINT_INTERVAL = Duration.ofSeconds(10);
 
     private final RaftlogClient client;
     private final Copies copies;
-    private final Instant begun = Instant.now();
+    private final Instant startTime = Instant.now();
     private final BackupFolder folder;
     private final Path target;
-    private final Set<String> chosen;
+    private final Set<String> selectedTopics;
     private final Listener listener;
     private final Map<PartitionId, Partition> finished = new ConcurrentHashMap<>();
     private final Set<Topic> deleted = ConcurrentHashMap.newKeySet();
     private List<Topic> topics = List.of();
-    private long notedAtNanos = System.nanoTime();
+    private long lastCheckpointNanos = System.nanoTime();
 
-    private Backup(RaftlogClient client, BackupFolder folder, Set<String> chosen, Listener listener)
+    private Backup(RaftlogClient client, BackupFolder folder, Set<String> selectedTopics, Listener listener)
             throws IOException {
         this.client = client;
         this.copies = client.admin().copies();
         this.folder = folder;
-        this.target = folder.begin(begun);
-        this.chosen = chosen;
+        this.target = folder.begin(startTime);
+        this.selectedTopics = selectedTopics;
         this.listener = listener;
     }
 
     /**
-     * Makes a backup in a new folder below this one. If it fails, the next one continues it.
+     * Makes a backup in a new folder below this one. If it fails, the next backup resumes it.
      *
      * @param topics their names; empty for all
      */
-    public static Done of(RaftlogClient client, Path folder, Set<String> topics, Listener listener) throws Exception {
+    public static Result of(RaftlogClient client, Path folder, Set<String> topics, Listener listener) throws Exception {
         try (BackupFolder backups = BackupFolder.open(folder)) {
             return new Backup(client, backups, topics, listener).run();
         }
     }
 
     /** Reads a backup, or the newest one in a folder. Fails if anything in it is damaged, missing or invalid. */
-    public static Done verify(Path folder) throws Exception {
+    public static Result verify(Path folder) throws Exception {
         Path backup = BackupFolder.find(folder);
         Manifest manifest = Manifest.read(backup);
         Refusals refusals = new Refusals();
@@ -92,14 +92,14 @@ public final class Backup {
             }
         }
         refusals.throwIfAny("the backup " + backup + " cannot be restored as a whole");
-        return new Done(backup, manifest);
+        return new Result(backup, manifest);
     }
 
-    private Done run() throws Exception {
+    private Result run() throws Exception {
         Map<String, List<CommittedOffset>> offsets = offsets();
-        Map<String, Map<String, String>> groupConfigs = Workers.answer(copies.groupConfigs());
-        topics = Workers.answer(copies.topics()).stream()
-                .filter(topic -> chosen.isEmpty() || chosen.contains(topic.name()))
+        Map<String, Map<String, String>> groupConfigs = Workers.await(copies.groupConfigs());
+        topics = Workers.await(copies.topics()).stream()
+                .filter(topic -> selectedTopics.isEmpty() || selectedTopics.contains(topic.name()))
                 .map(Backup::withoutRecords)
                 .toList();
         List<Callable<Void>> tasks = new ArrayList<>();
@@ -112,18 +112,18 @@ public final class Backup {
             Workers.run(tasks);
         } catch (Exception e) {
             try {
-                note();
-            } catch (IOException another) {
-                e.addSuppressed(another);
+                checkpoint();
+            } catch (IOException suppressed) {
+                e.addSuppressed(suppressed);
             }
             throw e;
         }
         Manifest all = manifest(groups(offsets), groupConfigs);
-        Manifest manifest = chosen.isEmpty() ? all : all.only(chosen);
+        Manifest manifest = selectedTopics.isEmpty() ? all : all.only(selectedTopics);
         for (Topic topic : deleted) {
             FileTree.delete(BackupFolder.of(target, topic.name()));
         }
-        return new Done(folder.complete(target, manifest), manifest);
+        return new Result(folder.complete(target, manifest), manifest);
     }
 
     private static Topic withoutRecords(io.raftlog.client.admin.Topic topic) {
@@ -140,9 +140,9 @@ public final class Backup {
 
     private Map<String, List<CommittedOffset>> offsets() throws Exception {
         Map<String, List<CommittedOffset>> offsets = new HashMap<>();
-        for (GroupListing group : Workers.answer(client.admin().listGroups())) {
+        for (GroupListing group : Workers.await(client.admin().listGroups())) {
             try {
-                offsets.put(group.groupId(), Workers.answer(copies.offsets(group.groupId())));
+                offsets.put(group.groupId(), Workers.await(copies.offsets(group.groupId())));
             } catch (RaftlogException e) {
                 if (e.code() != ErrorCode.UNKNOWN_GROUP) {
                     throw e;
@@ -154,41 +154,41 @@ public final class Backup {
 
     private Void copy(Topic topic, int number) throws Exception {
         PartitionId id = new PartitionId(topic.id(), number);
-        Path into = BackupFolder.of(target, topic.name(), number);
+        Path directory = BackupFolder.of(target, topic.name(), number);
         try {
-            new PartitionCopy(copies, id, topic.name() + "/" + number, into, listener, files -> {
+            new PartitionCopy(copies, id, topic.name() + "/" + number, directory, listener, files -> {
                         finished.put(id, files);
-                        noteNowAndThen();
+                        maybeCheckpoint();
                     })
-                    .run(topic.compacted(), first -> folder.link(topic, number, first, into));
+                    .run(topic.compacted(), first -> folder.link(topic, number, first, directory));
         } catch (RaftlogException e) {
             if (e.code() != ErrorCode.UNKNOWN_TOPIC) {
                 throw e;
             }
             if (deleted.add(topic)) {
-                listener.say("topic " + topic.name() + " was deleted meanwhile, and is not in the backup");
+                listener.warn("topic " + topic.name() + " was deleted meanwhile, and is not in the backup");
             }
         }
         return null;
     }
 
-    private synchronized void noteNowAndThen() throws IOException {
-        if (System.nanoTime() - notedAtNanos > BETWEEN_NOTES.toNanos()) {
-            note();
+    private synchronized void maybeCheckpoint() throws IOException {
+        if (System.nanoTime() - lastCheckpointNanos > CHECKPOINT_INTERVAL.toNanos()) {
+            checkpoint();
         }
     }
 
-    /** Notes what is finished, so that a backup after an interruption need not copy it again. */
-    private synchronized void note() throws IOException {
+    /** Writes a manifest of the finished files, so that an interrupted backup can be resumed. */
+    private synchronized void checkpoint() throws IOException {
         BackupFolder.write(target, manifest(List.of(), Map.of()));
-        notedAtNanos = System.nanoTime();
+        lastCheckpointNanos = System.nanoTime();
     }
 
     private Manifest manifest(List<Group> groups, Map<String, Map<String, String>> groupConfigs) {
         return new Manifest(
                 Manifest.FORMAT,
                 client.clusterId(),
-                begun,
+                startTime,
                 topics.stream()
                         .filter(topic -> !deleted.contains(topic))
                         .map(topic -> topic.with(topic.partitions().stream()

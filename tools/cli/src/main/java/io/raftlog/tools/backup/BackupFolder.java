@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  * <p>Only one process at a time can open it for writing.
  */
 final class BackupFolder implements AutoCloseable {
-    private static final DateTimeFormatter NAMES =
+    private static final DateTimeFormatter NAME_FORMAT =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss.SSS'Z'").withZone(ZoneOffset.UTC);
     private static final String INCOMPLETE = ".incomplete";
     /** The name of an incomplete backup. Other files in the folder are the user's, whatever their names end with. */
@@ -41,19 +41,19 @@ final class BackupFolder implements AutoCloseable {
     private static final String TOPICS = "topics";
 
     /** Smaller files are copied again, or frequent backups would leave very many. */
-    private static final long WORTH_LINKING_BYTES = 16 << 20;
+    private static final long MIN_LINK_BYTES = 16 << 20;
 
     /** A folder with a manifest. If it was interrupted, the manifest names what was finished by then. */
-    private record Earlier(Path folder, Manifest manifest) {}
+    private record Previous(Path folder, Manifest manifest) {}
 
     private final Path folder;
     private final FileChannel lock;
-    private final List<Earlier> earlier;
+    private final List<Previous> previous;
 
-    private BackupFolder(Path folder, FileChannel lock, List<Earlier> earlier) {
+    private BackupFolder(Path folder, FileChannel lock, List<Previous> previous) {
         this.folder = folder;
         this.lock = lock;
-        this.earlier = earlier;
+        this.previous = previous;
     }
 
     /** Opens it for a new backup, and creates it if necessary. */
@@ -62,24 +62,24 @@ final class BackupFolder implements AutoCloseable {
         FileChannel file =
                 FileChannel.open(folder.resolve(".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         try {
-            if (!isLocked(file)) {
+            if (!tryLock(file)) {
                 throw CommandFailure.failed("another backup to " + folder + " is running");
             }
             removeUnfinished(folder);
-            return new BackupFolder(folder, file, earlier(folder));
+            return new BackupFolder(folder, file, previous(folder));
         } catch (IOException | RuntimeException e) {
             file.close();
             throw e;
         }
     }
 
-    private static boolean isLocked(FileChannel file) {
+    private static boolean tryLock(FileChannel file) {
         try {
             return file.tryLock() != null;
         } catch (OverlappingFileLockException e) {
             return false;
         } catch (IOException e) {
-            // Some network file systems have no locks. They can hold backups all the same.
+            // Some network file systems have no locks. They can still hold backups.
             return true;
         }
     }
@@ -112,19 +112,19 @@ final class BackupFolder implements AutoCloseable {
                                     .map(file -> of(backup, topic.name(), partition.partition())
                                             .resolve(file.name()))))
                     .collect(Collectors.toSet());
-        } catch (NoSuchFileException | CommandFailure noneOrDamaged) {
+        } catch (NoSuchFileException | CommandFailure missingOrDamaged) {
             return Set.of();
         }
     }
 
     /** The newest complete backup, and interrupted ones after it; the newest first. */
-    private static List<Earlier> earlier(Path folder) throws IOException {
-        List<Earlier> found = new ArrayList<>();
+    private static List<Previous> previous(Path folder) throws IOException {
+        List<Previous> found = new ArrayList<>();
         for (Path each : newestFirst(folder)) {
             try {
-                found.add(new Earlier(each, Manifest.read(each)));
+                found.add(new Previous(each, Manifest.read(each)));
             } catch (CommandFailure damaged) {
-                // The next one may serve as well, and without any everything is copied.
+                // Try an older backup. Without any, everything is copied.
                 continue;
             }
             if (!isIncomplete(each)) {
@@ -163,10 +163,10 @@ final class BackupFolder implements AutoCloseable {
 
     /** Creates the folder of a new backup. It has another name until it is complete. */
     Path begin(Instant now) throws IOException {
-        return Files.createDirectory(folder.resolve(NAMES.format(now) + INCOMPLETE));
+        return Files.createDirectory(folder.resolve(NAME_FORMAT.format(now) + INCOMPLETE));
     }
 
-    /** Below a folder of their own, because a topic may be named like the manifest. */
+    /** A topic's folder. Topics are in a subfolder, because one may be named like the manifest. */
     static Path of(Path backup, String topic) {
         return backup.resolve(TOPICS).resolve(topic);
     }
@@ -178,13 +178,13 @@ final class BackupFolder implements AutoCloseable {
     /**
      * Links the files with a partition's first records from an earlier backup, instead of copying them again.
      *
-     * @param first the first offset that is still wanted
+     * @param first the first offset that is still retained
      * @return the linked files; empty if there are none
      */
     List<RecordFile> link(Topic topic, int partition, long first, Path into) throws IOException {
-        for (Earlier backup : earlier) {
+        for (Previous backup : previous) {
             List<RecordFile> files = backup.manifest().topics().stream()
-                    // Compaction may have removed a deletion since, which would bring a deleted record back.
+                    // Compaction may have removed a tombstone since, so an old file could revive its key.
                     .filter(known -> known.id().equals(topic.id()) && !known.compacted() && !topic.compacted())
                     .flatMap(known -> known.partitions().stream())
                     .filter(known -> known.partition() == partition)
@@ -193,9 +193,9 @@ final class BackupFolder implements AutoCloseable {
                     .orElse(List.of())
                     .stream()
                     .dropWhile(file -> file.end() <= first)
-                    .takeWhile(file -> file.bytes() >= WORTH_LINKING_BYTES)
+                    .takeWhile(file -> file.bytes() >= MIN_LINK_BYTES)
                     .toList();
-            if (!files.isEmpty() && linked(files, of(backup.folder(), topic.name(), partition), into)) {
+            if (!files.isEmpty() && tryLink(files, of(backup.folder(), topic.name(), partition), into)) {
                 return files;
             }
         }
@@ -203,7 +203,7 @@ final class BackupFolder implements AutoCloseable {
     }
 
     /** False if the file system has no hard links, or a file is gone. */
-    private static boolean linked(List<RecordFile> files, Path from, Path into) throws IOException {
+    private static boolean tryLink(List<RecordFile> files, Path from, Path into) throws IOException {
         try {
             for (RecordFile file : files) {
                 Files.createLink(into.resolve(file.name()), from.resolve(file.name()));
@@ -217,7 +217,7 @@ final class BackupFolder implements AutoCloseable {
         }
     }
 
-    /** Writes the manifest, durably. After a crash there is the old one or the new one. */
+    /** Replaces the manifest atomically. */
     static void write(Path backup, Manifest manifest) throws IOException {
         Path temporary = backup.resolve(Manifest.NAME + ".tmp");
         Files.writeString(temporary, Json.indented(manifest) + "\n");
@@ -225,7 +225,7 @@ final class BackupFolder implements AutoCloseable {
         Files.move(temporary, backup.resolve(Manifest.NAME), StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** Gives a backup its name, once everything in it is on disk. Removes interrupted ones, which it contains. */
+    /** Syncs a backup and renames it to its final name. Deletes the interrupted backups that it supersedes. */
     Path complete(Path backup, Manifest manifest) throws IOException {
         write(backup, manifest);
         try (Stream<Path> all = Files.walk(backup)) {

@@ -22,8 +22,8 @@ import java.util.stream.Stream;
  * <p>Immutable.
  *
  * @param format of the manifest and the files; {@value #FORMAT}
- * @param begun all that was acknowledged before is in the backup
- * @param groupConfigs the settings of groups, by group id; the file may lack them
+ * @param begun the start time; every record acknowledged before it is in the backup
+ * @param groupConfigs the settings of groups, by group id; absent from old backups
  */
 public record Manifest(
         int format,
@@ -93,12 +93,12 @@ public record Manifest(
         }
     }
 
-    /** @param metadata what the group's members keep with the offset */
+    /** @param metadata the metadata that was committed with the offset */
     public record GroupOffset(String topic, int partition, long offset, String metadata) {}
 
     /** Only these topics, with the offsets in them and the settings of the groups that have such offsets. */
     Manifest only(Set<String> names) {
-        List<Group> readers = groups.stream()
+        List<Group> selectedGroups = groups.stream()
                 .map(group -> new Group(
                         group.id(),
                         group.offsets().stream()
@@ -107,13 +107,13 @@ public record Manifest(
                 .filter(group -> !group.offsets().isEmpty())
                 .toList();
         Map<String, Map<String, String>> configs = new HashMap<>(groupConfigs);
-        configs.keySet().retainAll(readers.stream().map(Group::id).collect(Collectors.toSet()));
+        configs.keySet().retainAll(selectedGroups.stream().map(Group::id).collect(Collectors.toSet()));
         return new Manifest(
                 format,
                 clusterId,
                 begun,
                 topics.stream().filter(topic -> names.contains(topic.name())).toList(),
-                readers,
+                selectedGroups,
                 configs);
     }
 

@@ -23,23 +23,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class PartitionCopy {
     /** Finds files of an earlier backup that need not be copied again. */
-    interface Linking {
-        /** @param first the first offset that is still wanted */
+    interface Linker {
+        /** @param first the first offset that is still retained */
         List<RecordFile> from(long first) throws IOException;
     }
 
-    /** Is told which files are finished. */
+    /** Called whenever a file is finished. */
     interface Progress {
         void reached(Partition partition) throws IOException;
     }
 
-    private static final long FILE_BYTES = 1 << 30;
+    private static final long MAX_FILE_BYTES = 1 << 30;
 
-    /** An unanswered read takes half a second. */
-    private static final int MANY_UNANSWERED = 10;
+    /** An empty read takes half a second. */
+    private static final int EMPTY_READS_BEFORE_WARNING = 10;
 
-    /** How often the copy of a compacted partition goes on to a new end. Producers may be faster than it. */
-    private static final int MOST_EXTENSIONS = 8;
+    /** Limits how often the copy of a compacted partition moves its end offset: producers may outrun it. */
+    private static final int MAX_EXTENSIONS = 8;
 
     private final Copies copies;
     private final PartitionId id;
@@ -48,12 +48,12 @@ final class PartitionCopy {
     private final Backup.Listener listener;
     private final Progress progress;
     private final List<RecordFile> files = new ArrayList<>();
-    private @Nullable RecordFileWriter open;
+    private @Nullable RecordFileWriter writer;
     private long first;
     private long next;
     private long records;
 
-    /** @param name for people */
+    /** @param name the partition as shown in messages */
     PartitionCopy(
             Copies copies, PartitionId id, String name, Path folder, Backup.Listener listener, Progress progress) {
         this.copies = copies;
@@ -64,45 +64,46 @@ final class PartitionCopy {
         this.progress = progress;
     }
 
-    void run(boolean compacted, Linking earlier) throws Exception {
+    void run(boolean compacted, Linker linker) throws Exception {
         Files.createDirectories(folder);
-        first = Workers.answer(copies.firstOffset(id));
-        long end = Workers.answer(copies.endOffset(id));
-        files.addAll(earlier.from(first));
+        first = Workers.await(copies.firstOffset(id));
+        long end = Workers.await(copies.endOffset(id));
+        files.addAll(linker.from(first));
         next = files.isEmpty() ? first : files.get(files.size() - 1).end();
         try {
             boolean overtaken = copyTo(end) && compacted;
-            for (int i = 0; overtaken && i < MOST_EXTENSIONS; i++) {
-                overtaken = copyTo(Workers.answer(copies.endOffset(id)));
+            for (int i = 0; overtaken && i < MAX_EXTENSIONS; i++) {
+                overtaken = copyTo(Workers.await(copies.endOffset(id)));
             }
             if (overtaken) {
-                listener.say(name + " is compacted, and written faster than it is copied: the backup may lack keys that"
-                        + " were written meanwhile; raise --max-rate");
+                listener.warn(
+                        name + " is compacted, and written faster than it is copied: the backup may lack keys that"
+                                + " were written meanwhile; raise --max-rate");
             }
             finishFile();
         } finally {
-            if (open != null) {
-                open.discard();
+            if (writer != null) {
+                writer.discard();
             }
         }
     }
 
     /**
-     * @return whether compaction may have overtaken the copy. It then has removed a record that was not read yet, for one of
-     *     the same key beyond this end. That leaves a gap, and takes longer than one read
+     * @return whether compaction may have removed an unread record in favour of one beyond {@code end}. This needs
+     *     more than one read, and shows as a gap in the offsets
      */
     private boolean copyTo(long end) throws Exception {
         long missingBefore = next - records;
         int reads = 0;
-        int unanswered = 0;
+        int emptyReads = 0;
         while (next < end) {
             ByteBuffer read = read();
             reads += read.hasRemaining() ? 1 : 0;
             write(read);
-            listener.copied(read.remaining());
-            unanswered = read.hasRemaining() ? 0 : unanswered + 1;
-            if (unanswered == MANY_UNANSWERED) {
-                listener.say(name + ": waiting for a transaction to end");
+            listener.onRead(read.remaining());
+            emptyReads = read.hasRemaining() ? 0 : emptyReads + 1;
+            if (emptyReads == EMPTY_READS_BEFORE_WARNING) {
+                listener.warn(name + ": waiting for a transaction to end");
             }
         }
         return reads > 1 && next - records > missingBefore;
@@ -110,14 +111,14 @@ final class PartitionCopy {
 
     private ByteBuffer read() throws Exception {
         try {
-            return Workers.answer(copies.read(id, next));
+            return Workers.await(copies.read(id, next));
         } catch (RaftlogException e) {
-            long now = e.code() == ErrorCode.OFFSET_OUT_OF_RANGE ? Workers.answer(copies.firstOffset(id)) : 0;
-            if (now <= next) {
+            long logStartOffset = e.code() == ErrorCode.OFFSET_OUT_OF_RANGE ? Workers.await(copies.firstOffset(id)) : 0;
+            if (logStartOffset <= next) {
                 throw e;
             }
             // Deleted by retention meanwhile.
-            next = now;
+            next = logStartOffset;
             return ByteBuffer.allocate(0);
         }
     }
@@ -129,7 +130,7 @@ final class PartitionCopy {
                         ErrorCode.CORRUPT_BATCH, name + ": the leader sent " + batch + " with a wrong checksum");
             }
             if (batch.nextOffset() > next) {
-                // A batch without records only says that none are missing.
+                // An empty batch only advances the offset.
                 if (batch.count() > 0) {
                     fileFor(batch).write(batch);
                     records += batch.count();
@@ -140,19 +141,19 @@ final class PartitionCopy {
     }
 
     private RecordFileWriter fileFor(RecordBatch batch) throws IOException {
-        if (open != null && open.bytes() + batch.sizeInBytes() > FILE_BYTES) {
+        if (writer != null && writer.bytes() + batch.sizeInBytes() > MAX_FILE_BYTES) {
             finishFile();
         }
-        RecordFileWriter file = open == null ? new RecordFileWriter(folder, batch.baseOffset()) : open;
-        open = file;
+        RecordFileWriter file = writer == null ? new RecordFileWriter(folder, batch.baseOffset()) : writer;
+        writer = file;
         return file;
     }
 
     private void finishFile() throws IOException {
-        if (open != null) {
-            files.add(open.finish());
-            open.close();
-            open = null;
+        if (writer != null) {
+            files.add(writer.finish());
+            writer.close();
+            writer = null;
         }
         progress.reached(new Partition(id.partition(), first, next, files));
     }

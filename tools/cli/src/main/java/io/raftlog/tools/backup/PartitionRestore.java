@@ -22,14 +22,14 @@ import java.util.function.Predicate;
  * <p>Confined to one thread.
  */
 final class PartitionRestore {
-    private static final int MOST_BATCHES = 1000;
-    private static final int MOST_BYTES = 1 << 20;
+    private static final int MAX_REQUEST_BATCHES = 1000;
+    private static final int MAX_REQUEST_BYTES = 1 << 20;
 
     private final RaftlogClient client;
     private final PartitionId id;
     private final TopicPartition name;
     private final long producerId;
-    private final IntConsumer written;
+    private final IntConsumer onWritten;
     private final List<ByteBuffer> request = new ArrayList<>();
     private int requestBytes;
     private int sequence;
@@ -39,24 +39,25 @@ final class PartitionRestore {
 
     /**
      * @param producerId never used for this partition
-     * @param written told how many bytes were written
+     * @param onWritten called with the number of bytes of each append
      */
-    PartitionRestore(RaftlogClient client, PartitionId id, TopicPartition name, long producerId, IntConsumer written) {
+    PartitionRestore(
+            RaftlogClient client, PartitionId id, TopicPartition name, long producerId, IntConsumer onWritten) {
         this.client = client;
         this.id = id;
         this.name = name;
         this.producerId = producerId;
-        this.written = written;
+        this.onWritten = onWritten;
     }
 
     /**
-     * Continues at the partition's end, if an interrupted restoration has written to it.
+     * Continues at the partition's end, if an interrupted restore has written to it.
      *
-     * @param skips told about an invalid batch; answers whether its offsets stay empty. If not, the partition ends before it,
-     *     so that a later restoration can still decide
+     * @param shouldSkip decides whether an invalid batch is skipped, which leaves its offsets empty. If not, the
+     *     partition ends before the batch, so that a later restore can still skip it
      */
-    void run(Partition source, Path folder, Predicate<String> skips) throws Exception {
-        next = Workers.answer(client.admin().copies().endOffset(id));
+    void run(Partition source, Path folder, Predicate<String> shouldSkip) throws Exception {
+        next = Workers.await(client.admin().copies().endOffset(id));
         if (next > source.end()) {
             throw CommandFailure.failed(
                     name + " ends at offset " + next + ", and at " + source.end() + " in the backup",
@@ -66,7 +67,7 @@ final class PartitionRestore {
             if (file.end() > next) {
                 file.read(folder, batch -> {
                     if (!stopped && batch.nextOffset() > next) {
-                        add(batch, file.invalid(folder, batch), skips);
+                        add(batch, file.invalid(folder, batch), shouldSkip);
                     }
                 });
             }
@@ -75,23 +76,23 @@ final class PartitionRestore {
                 return;
             }
         }
-        leaveOutUpTo(source.end());
+        skipTo(source.end());
         send();
         if (source.first() > 0) {
-            Workers.answer(client.admin().trim(name, source.first()));
+            Workers.await(client.admin().trim(name, source.first()));
         }
     }
 
-    private void add(RecordBatch batch, Optional<String> invalid, Predicate<String> skips) throws Exception {
+    private void add(RecordBatch batch, Optional<String> invalid, Predicate<String> shouldSkip) throws Exception {
         if (invalid.isPresent()) {
-            stopped = !skips.test(invalid.get());
+            stopped = !shouldSkip.test(invalid.get());
         } else {
-            leaveOutUpTo(batch.baseOffset());
+            skipTo(batch.baseOffset());
             put(batch);
         }
     }
 
-    private void leaveOutUpTo(long offset) throws Exception {
+    private void skipTo(long offset) throws Exception {
         while (next < offset) {
             long end = Math.min(offset, next + Integer.MAX_VALUE);
             put(RecordBatch.of(EmptyBatch.spanning(next, end, RecordBatch.NO_LEADER_EPOCH)));
@@ -99,7 +100,7 @@ final class PartitionRestore {
     }
 
     private void put(RecordBatch batch) throws Exception {
-        if (request.size() == MOST_BATCHES || requestBytes + batch.sizeInBytes() > MOST_BYTES) {
+        if (request.size() == MAX_REQUEST_BATCHES || requestBytes + batch.sizeInBytes() > MAX_REQUEST_BYTES) {
             send();
         }
         request.add(batch.writtenBy(producerId, (short) 0, sequence));
@@ -112,13 +113,13 @@ final class PartitionRestore {
         if (request.isEmpty()) {
             return;
         }
-        long end = Workers.answer(client.admin().copies().append(id, List.copyOf(request)));
+        long end = Workers.await(client.admin().copies().append(id, List.copyOf(request)));
         if (end != next) {
             throw CommandFailure.failed(
                     "another producer writes to " + name + ": its end is offset " + end + " instead of " + next,
                     "stop the writers, delete the topic, and restore it again:  raftlog topic delete " + name.topic());
         }
-        written.accept(requestBytes);
+        onWritten.accept(requestBytes);
         request.clear();
         requestBytes = 0;
     }

@@ -27,7 +27,8 @@ import java.util.zip.CheckedInputStream;
  * @param crc32c of the whole file
  */
 public record RecordFile(long first, long end, long records, long bytes, long newest, long crc32c) {
-    private static final int BEFORE_LENGTH_COUNTS = Long.BYTES + Integer.BYTES;
+    /** The base offset and the length field, which the length of a batch does not include. */
+    private static final int LOG_OVERHEAD = Long.BYTES + Integer.BYTES;
 
     /** Takes the batches of a file one by one. */
     interface Sink {
@@ -42,42 +43,41 @@ public record RecordFile(long first, long end, long records, long bytes, long ne
         return nameOf(first);
     }
 
-    /** Passes on each batch after checking it. Fails in the end if the file is not the one that was written. */
+    /** Passes on each batch after checking it. Fails at the end if the file's checksum is wrong. */
     void read(Path folder, Sink sink) throws Exception {
         Path file = folder.resolve(name());
         CRC32C crc = new CRC32C();
         try (var in = new DataInputStream(
                 new CheckedInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 20), crc))) {
             long next = first;
-            long left = bytes;
-            while (left > 0) {
-                ByteBuffer prefix = ByteBuffer.wrap(in.readNBytes(BEFORE_LENGTH_COUNTS));
-                int length = prefix.remaining() < BEFORE_LENGTH_COUNTS ? -1 : prefix.getInt(Long.BYTES);
+            long remaining = bytes;
+            while (remaining > 0) {
+                ByteBuffer prefix = ByteBuffer.wrap(in.readNBytes(LOG_OVERHEAD));
+                int length = prefix.remaining() < LOG_OVERHEAD ? -1 : prefix.getInt(Long.BYTES);
                 if (length < 0 || length > RecordBatch.MAX_BYTES) {
                     throw damaged(file, "no batch follows offset " + next);
                 }
-                ByteBuffer bytes =
-                        ByteBuffer.allocate(BEFORE_LENGTH_COUNTS + length).put(prefix);
-                in.readFully(bytes.array(), BEFORE_LENGTH_COUNTS, length);
+                ByteBuffer bytes = ByteBuffer.allocate(LOG_OVERHEAD + length).put(prefix);
+                in.readFully(bytes.array(), LOG_OVERHEAD, length);
                 RecordBatch batch = RecordBatch.of(bytes.rewind());
                 if (!batch.crcMatches() || batch.baseOffset() < next) {
-                    throw damaged(file, batch + " does not follow offset " + next + " or has another checksum");
+                    throw damaged(file, batch + " does not follow offset " + next + " or has a wrong checksum");
                 }
                 next = batch.nextOffset();
-                left -= batch.sizeInBytes();
+                remaining -= batch.sizeInBytes();
                 sink.accept(batch);
             }
             if (in.read() >= 0 || next != end || crc.getValue() != crc32c) {
-                throw damaged(file, "its checksum is another one");
+                throw damaged(file, "its checksum does not match");
             }
         } catch (EOFException e) {
-            throw damaged(file, "it ends too early");
+            throw damaged(file, "it is truncated");
         } catch (CorruptBatchException e) {
             throw damaged(file, String.valueOf(e.getMessage()));
         }
     }
 
-    /** Why no cluster takes a batch of this file although its checksum is right; empty if its records are valid. */
+    /** Why a cluster would refuse this batch despite its correct checksum; empty if its records are valid. */
     Optional<String> invalid(Path folder, RecordBatch batch) {
         return RecordBatchValidator.validateCopy(batch.writtenBy(0, (short) 0, 0))
                 .refusal()
@@ -87,7 +87,7 @@ public record RecordFile(long first, long end, long records, long bytes, long ne
                         + batch.lastOffset() + " is invalid: " + refusal.message());
     }
 
-    private static CommandFailure damaged(Path file, String why) {
-        return CommandFailure.failed(file + " is damaged: " + why, "use another backup");
+    private static CommandFailure damaged(Path file, String reason) {
+        return CommandFailure.failed(file + " is damaged: " + reason, "use another backup");
     }
 }

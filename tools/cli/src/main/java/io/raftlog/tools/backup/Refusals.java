@@ -24,7 +24,7 @@ final class Refusals {
     private static final int MAX_REPORTED = 20;
 
     private final List<String> reported = new ArrayList<>();
-    private final Set<String> remedies = new LinkedHashSet<>();
+    private final Set<String> hints = new LinkedHashSet<>();
     private long count;
 
     /** The result of a step; empty if the cluster refused it. Other failures are thrown. */
@@ -53,16 +53,16 @@ final class Refusals {
         add(description, "restore --skip-invalid-batches leaves the offsets of invalid batches empty");
     }
 
-    private synchronized void add(String line, String remedy) {
+    private synchronized void add(String line, String hint) {
         if (++count <= MAX_REPORTED) {
             reported.add(line);
-            remedies.add(remedy);
+            hints.add(hint);
         }
     }
 
     /** Adds advice for a kind of refusal that occurred. */
-    synchronized void advise(String remedy) {
-        remedies.add(remedy);
+    synchronized void advise(String hint) {
+        hints.add(hint);
     }
 
     /** Throws a failure that names the refused parts, and ends with this advice. */
@@ -74,7 +74,7 @@ final class Refusals {
         if (count > MAX_REPORTED) {
             lines.add("and " + (count - MAX_REPORTED) + " more");
         }
-        remedies.stream().filter(remedy -> !remedy.isEmpty()).forEach(lines::add);
+        hints.stream().filter(hint -> !hint.isEmpty()).forEach(lines::add);
         lines.addAll(List.of(advice));
         throw CommandFailure.failed(message, lines.toArray(String[]::new));
     }

@@ -47,17 +47,17 @@ import java.util.stream.Collectors;
 public final class Restore {
     /**
      * @param topics their names; empty for all
-     * @param replicas of each topic; 0 for as many as it had, or as there are nodes for
+     * @param replicas the replication factor; 0 for the original one, limited by the number of nodes
      * @param configs set for each topic in place of its own
-     * @param proceed whether topics may exist, because an interrupted restoration created them
+     * @param resume whether topics may exist, because an interrupted restore created them
      * @param renames the names on the cluster, by those in the backup
-     * @param skipInvalidBatches whether the offsets of a batch that no cluster takes stay empty
+     * @param skipInvalidBatches whether the offsets of an invalid batch stay empty
      */
     public record Options(
             Set<String> topics,
             int replicas,
             Map<String, String> configs,
-            boolean proceed,
+            boolean resume,
             Map<String, String> renames,
             boolean skipInvalidBatches) {
         /** The whole backup, as it is. */
@@ -65,18 +65,18 @@ public final class Restore {
     }
 
     /**
-     * A topic as it will be.
+     * How a topic will be restored.
      *
      * @param name on the cluster
-     * @param retention how long it keeps records; zero for ever
-     * @param expiredBytes files whose records are all older
+     * @param retention how long it keeps records; zero if unlimited
+     * @param expiredBytes the size of the files whose records are all past the retention
      */
-    public record Planned(Topic topic, String name, int replicas, Duration retention, long expiredBytes) {}
+    public record TopicPlan(Topic topic, String name, int replicas, Duration retention, long expiredBytes) {}
 
-    /** Of one commit, which the coordinator writes as one batch. */
+    /** Limits an offset commit, which the coordinator writes as one batch. */
     private static final int MAX_COMMIT_BYTES = 256 << 10;
 
-    /** Of a stored offset without its texts, rounded up. */
+    /** The size of a stored offset without its strings, rounded up. */
     private static final int OFFSET_BYTES = 100;
 
     private final RaftlogClient client;
@@ -85,7 +85,7 @@ public final class Restore {
     private final Options options;
     private final Refusals refusals = new Refusals();
 
-    /** @param folder that of a backup, or one with several, of which the newest is used */
+    /** @param folder a backup, or a folder of backups, of which the newest is used */
     public Restore(RaftlogClient client, Path folder, Options options) throws IOException {
         this.client = client;
         this.backup = BackupFolder.find(folder);
@@ -123,27 +123,27 @@ public final class Restore {
     }
 
     /** The topics that would be restored; {@link #requireNoRefusals} names the others. Changes nothing. */
-    public List<Planned> plan() throws Exception {
+    public List<TopicPlan> plan() throws Exception {
         requireFiles();
-        ClusterDescription cluster = Workers.answer(client.admin().describeCluster());
+        ClusterDescription cluster = Workers.await(client.admin().describeCluster());
         requireNewestLevel(cluster);
         requireNoMembers();
-        Set<String> existing = Workers.answer(client.admin().copies().topics()).stream()
+        Set<String> existing = Workers.await(client.admin().copies().topics()).stream()
                 .map(io.raftlog.client.admin.Topic::name)
                 .collect(Collectors.toSet());
-        List<Planned> planned = new ArrayList<>();
+        List<TopicPlan> planned = new ArrayList<>();
         for (Topic topic : manifest.topics()) {
             int replicas = options.replicas() > 0
                     ? options.replicas()
                     : oddAtMost(Math.min(topic.replicas(), cluster.nodes().size()));
             if (existing.contains(nameOf(topic))) {
-                if (!options.proceed()) {
+                if (!options.resume()) {
                     throw exists(nameOf(topic));
                 }
-                planned.add(new Planned(topic, nameOf(topic), replicas, Duration.ZERO, 0));
+                planned.add(new TopicPlan(topic, nameOf(topic), replicas, Duration.ZERO, 0));
             } else {
                 create(topic, replicas, ChangeMode.DRY_RUN)
-                        .ifPresent(made -> planned.add(planned(topic, replicas, made)));
+                        .ifPresent(created -> planned.add(planned(topic, replicas, created)));
             }
         }
         return planned;
@@ -157,20 +157,20 @@ public final class Restore {
     /** Empty if the cluster refuses the topic. */
     private Optional<io.raftlog.client.admin.Topic> create(Topic topic, int replicas, ChangeMode mode)
             throws Exception {
-        var made = refusals.attempt(
+        var created = refusals.attempt(
                 "topic " + topic.name(),
-                () -> Workers.answer(client.admin().createTopic(wanted(topic, replicas), mode)));
-        if (made.isEmpty()) {
+                () -> Workers.await(client.admin().createTopic(newTopic(topic, replicas), mode)));
+        if (created.isEmpty()) {
             refusals.advise("--rename OLD=NEW gives a topic another name, --config KEY=VALUE another setting");
         }
-        return made;
+        return created;
     }
 
     private static int oddAtMost(int count) {
         return count % 2 == 0 ? count - 1 : count;
     }
 
-    private NewTopic wanted(Topic topic, int replicas) {
+    private NewTopic newTopic(Topic topic, int replicas) {
         Map<String, String> configs = new HashMap<>(topic.configs());
         configs.putAll(options.configs());
         return NewTopic.of(nameOf(topic))
@@ -179,15 +179,15 @@ public final class Restore {
                 .withConfigs(configs);
     }
 
-    private static Planned planned(Topic topic, int replicas, io.raftlog.client.admin.Topic made) {
+    private static TopicPlan planned(Topic topic, int replicas, io.raftlog.client.admin.Topic created) {
         long retentionMs =
-                made.effectiveConfigs().getOrDefault("cleanup.policy", "").contains("delete")
-                        ? Long.parseLong(made.effectiveConfigs().getOrDefault("retention.ms", "-1"))
+                created.effectiveConfigs().getOrDefault("cleanup.policy", "").contains("delete")
+                        ? Long.parseLong(created.effectiveConfigs().getOrDefault("retention.ms", "-1"))
                         : -1;
         long expired = Instant.now().toEpochMilli() - retentionMs;
-        return new Planned(
+        return new TopicPlan(
                 topic,
-                made.name(),
+                created.name(),
                 replicas,
                 Duration.ofMillis(Math.max(0, retentionMs)),
                 retentionMs < 0
@@ -204,7 +204,7 @@ public final class Restore {
                 "topic " + name + " exists on the cluster " + client.clusterId(),
                 "restore to a new cluster, choose other topics with --topic, or another name with --rename",
                 "or delete this one first:  raftlog topic delete " + name,
-                "if a restoration was interrupted, --continue completes it");
+                "if a restore was interrupted, --continue completes it");
     }
 
     private void requireFiles() throws IOException {
@@ -238,31 +238,31 @@ public final class Restore {
 
     private void requireNoMembers() throws Exception {
         Set<String> restored = manifest.groups().stream().map(Group::id).collect(Collectors.toSet());
-        for (GroupListing group : Workers.answer(client.admin().listGroups())) {
+        for (GroupListing group : Workers.await(client.admin().listGroups())) {
             if (group.members() > 0 && restored.contains(group.groupId())) {
                 throw CommandFailure.of(
                         ErrorCode.GROUP_NOT_EMPTY,
                         "group " + Names.printable(group.groupId())
                                 + " has running members, and its offsets are to be restored",
-                        "stop them until the restoration is done");
+                        "stop them until the restore is done");
             }
         }
     }
 
     /**
-     * Creates the topics, writes their records, and restores the groups' offsets and settings. Fails in the end if anything was refused,
-     * also in the plan.
+     * Creates the topics, writes their records, and restores the groups' offsets and settings. Throws at the end if
+     * anything was refused, here or in {@link #plan}.
      *
-     * @param written told how many bytes were written, by several threads
-     * @param warnings told about each batch that is skipped, by several threads
+     * @param onWritten called by several threads with the number of bytes of each append
+     * @param warnings called by several threads for each skipped batch
      */
-    public void apply(List<Planned> planned, IntConsumer written, Consumer<String> warnings) throws Exception {
-        Map<String, UUID> existing = Workers.answer(client.admin().copies().topics()).stream()
+    public void apply(List<TopicPlan> planned, IntConsumer onWritten, Consumer<String> warnings) throws Exception {
+        Map<String, UUID> existing = Workers.await(client.admin().copies().topics()).stream()
                 .collect(Collectors.toMap(io.raftlog.client.admin.Topic::name, io.raftlog.client.admin.Topic::id));
-        long producerId = Workers.answer(client.admin().copies().newProducerId());
+        long producerId = Workers.await(client.admin().copies().newProducerId());
         Map<String, UUID> ids = new HashMap<>();
         List<Callable<Void>> tasks = new ArrayList<>();
-        for (Planned each : planned) {
+        for (TopicPlan each : planned) {
             Topic topic = each.topic();
             UUID id = existing.containsKey(each.name())
                     ? existing.get(each.name())
@@ -276,12 +276,12 @@ public final class Restore {
             for (Partition partition : topic.partitions()) {
                 var name = new TopicPartition(each.name(), partition.partition());
                 var restore = new PartitionRestore(
-                        client, new PartitionId(id, partition.partition()), name, producerId, written);
+                        client, new PartitionId(id, partition.partition()), name, producerId, onWritten);
                 Path files = BackupFolder.of(backup, topic.name(), partition.partition());
                 tasks.add(() -> {
                     refusals.run(
                             "partition " + name,
-                            () -> restore.run(partition, files, invalid -> skips(invalid, warnings)));
+                            () -> restore.run(partition, files, invalid -> shouldSkip(invalid, warnings)));
                     return null;
                 });
             }
@@ -293,22 +293,22 @@ public final class Restore {
         setGroupConfigs();
         refusals.throwIfAny(
                 "the backup is restored, except for these parts",
-                "remove the cause, and complete the restoration with --continue");
+                "remove the cause, and complete the restore with --continue");
     }
 
     /** A group that has settings on the cluster keeps them: they are newer, or replace ones that were refused. */
     private void setGroupConfigs() throws Exception {
         Copies copies = client.admin().copies();
         Map<String, Map<String, String>> missing = new TreeMap<>(manifest.groupConfigs());
-        missing.keySet().removeAll(Workers.answer(copies.groupConfigs()).keySet());
+        missing.keySet().removeAll(Workers.await(copies.groupConfigs()).keySet());
         for (var group : missing.entrySet()) {
             refusals.run(
                     "settings of group \"" + Names.printable(group.getKey()) + "\"",
-                    () -> Workers.answer(copies.setGroupConfigs(group.getKey(), group.getValue())));
+                    () -> Workers.await(copies.setGroupConfigs(group.getKey(), group.getValue())));
         }
     }
 
-    private boolean skips(String invalidBatch, Consumer<String> warnings) {
+    private boolean shouldSkip(String invalidBatch, Consumer<String> warnings) {
         if (options.skipInvalidBatches()) {
             warnings.accept("skipped " + invalidBatch);
         } else {
@@ -323,7 +323,7 @@ public final class Restore {
         int bytes = 0;
         for (GroupOffset each : group.offsets()) {
             if (bytes > MAX_COMMIT_BYTES) {
-                Workers.answer(client.admin().copies().commit(group.id(), offsets));
+                Workers.await(client.admin().copies().commit(group.id(), offsets));
                 offsets = new ArrayList<>();
                 bytes = 0;
             }
@@ -334,6 +334,6 @@ public final class Restore {
             bytes += OFFSET_BYTES
                     + (group.id() + each.topic() + each.metadata()).getBytes(StandardCharsets.UTF_8).length;
         }
-        Workers.answer(client.admin().copies().commit(group.id(), offsets));
+        Workers.await(client.admin().copies().commit(group.id(), offsets));
     }
 }

@@ -4,20 +4,20 @@ import io.raftlog.common.DaemonThreads;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionService;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/** Does the work on several partitions at a time. */
+/** Runs the tasks of several partitions in parallel. */
 final class Workers {
-    /** More would compete with the cluster's clients, and bring little. */
+    /** More threads would compete with the cluster's clients for little gain. */
     private static final int THREADS = 4;
 
-    private static final Duration ENDING = Duration.ofSeconds(10);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(10);
 
     private Workers() {}
 
@@ -32,20 +32,12 @@ final class Workers {
             }
         } finally {
             threads.shutdownNow();
-            threads.awaitTermination(ENDING.toMillis(), TimeUnit.MILLISECONDS);
+            threads.awaitTermination(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         }
     }
 
-    private static void await(java.util.concurrent.Future<Void> done) throws Exception {
-        try {
-            done.get();
-        } catch (ExecutionException e) {
-            throw e.getCause() instanceof Exception cause ? cause : e;
-        }
-    }
-
-    /** The answer; throws what it failed with. */
-    static <T> T answer(CompletableFuture<T> future) throws Exception {
+    /** Waits for the result. Throws the cause of a failure. */
+    static <T> T await(Future<T> future) throws Exception {
         try {
             return future.get();
         } catch (ExecutionException e) {

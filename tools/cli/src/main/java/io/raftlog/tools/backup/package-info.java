@@ -1,4 +1,4 @@
-/** Backups of a cluster as files, and their restoration. */
+/** Backup of a cluster to files, and restore from them. */
 @NullMarked
 package io.raftlog.tools.backup;
 

@@ -45,12 +45,12 @@ public final class BenchTopic {
         }
     }
 
-    private static void requirePartitions(Topic topic, OptionalInt wanted) {
+    private static void requirePartitions(Topic topic, OptionalInt expected) {
         int actual = topic.partitions().size();
-        if (wanted.isPresent() && wanted.getAsInt() != actual) {
+        if (expected.isPresent() && expected.getAsInt() != actual) {
             throw new RefusedException(new Refusal(
                     ErrorCode.INVALID_PARTITION_COUNT,
-                    "topic \"" + topic.name() + "\" has " + actual + " partitions, not " + wanted.getAsInt(),
+                    "topic \"" + topic.name() + "\" has " + actual + " partitions, not " + expected.getAsInt(),
                     "measure on another topic, or leave --partitions out"));
         }
     }

@@ -32,7 +32,7 @@ public record ClusterUsage(double cpuSeconds, long writtenBytes, double writtenP
 
         public Before(ClusterDescription cluster) {
             for (ClusterDescription.Node node : cluster.nodes()) {
-                if (isHere(node)) {
+                if (isLocal(node)) {
                     long pid = node.status().map(NodeStatus::pid).orElse(0L);
                     ProcessUsage.of(pid).ifPresent(usage -> {
                         pids.put(node.nodeId(), pid);
@@ -61,7 +61,7 @@ public record ClusterUsage(double cpuSeconds, long writtenBytes, double writtenP
                     new ClusterUsage(cpu, written, loadBytes == 0 ? 0 : (double) written / loadBytes, nodes));
         }
 
-        private static boolean isHere(ClusterDescription.Node node) {
+        private static boolean isLocal(ClusterDescription.Node node) {
             try {
                 return InetAddress.getByName(node.address().host()).isLoopbackAddress();
             } catch (UnknownHostException e) {

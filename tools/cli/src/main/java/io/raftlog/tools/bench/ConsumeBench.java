@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one thread.
  */
 public final class ConsumeBench {
-    private static final Duration POLL = Duration.ofMillis(500);
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
 
     private final RaftlogClient client;
     private final Topic topic;
@@ -45,8 +45,8 @@ public final class ConsumeBench {
             double clientCpuSeconds,
             Optional<ClusterUsage> nodes) {}
 
-    /** Ends after {@code most} records, or at the end that the topic had at the beginning. */
-    public Result run(long most, LongConsumer progress) {
+    /** Ends after {@code maxRecords} records, or at the end offsets as of the start. */
+    public Result run(long maxRecords, LongConsumer progress) {
         List<TopicPartition> partitions = topic.partitions().stream()
                 .map(partition -> new TopicPartition(topic.name(), partition.partition()))
                 .toList();
@@ -56,25 +56,25 @@ public final class ConsumeBench {
             ClusterUsage.Before before =
                     new ClusterUsage.Before(client.admin().describeCluster().join());
             ProcessUsage clientBefore = ProduceBench.ownUsage();
-            long begun = System.nanoTime();
+            long startNanos = System.nanoTime();
             consumer.assign(partitions);
             long first = 0;
             long records = 0;
             long bytes = 0;
-            while (records < most && !atEnd(consumer, ends)) {
-                for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL)) {
+            while (records < maxRecords && !atEnd(consumer, ends)) {
+                for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL_TIMEOUT)) {
                     records++;
                     bytes += length(record.keyBytes()) + length(record.valueBytes());
                 }
                 first = first == 0 && records > 0 ? System.nanoTime() : first;
                 progress.accept(records);
             }
-            double seconds = (System.nanoTime() - begun) / 1e9;
+            double seconds = (System.nanoTime() - startNanos) / 1e9;
             return new Result(
                     records,
                     bytes,
                     seconds,
-                    first == 0 ? 0 : (first - begun) / 1e6,
+                    first == 0 ? 0 : (first - startNanos) / 1e6,
                     records / seconds,
                     bytes / 1e6 / seconds,
                     ProduceBench.ownUsage().since(clientBefore).cpuSeconds(),

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one thread; uses one more for writing.
  */
 public final class EndToEndBench {
-    private static final Duration POLL = Duration.ofMillis(500);
-    private static final long PATIENCE_SECONDS = 60;
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
+    private static final long IDLE_TIMEOUT_SECONDS = 60;
 
     private final RaftlogClient client;
     private final Topic topic;
@@ -66,11 +66,11 @@ public final class EndToEndBench {
             consumer.seekToEnd(partitions);
             partitions.forEach(consumer::position);
             // Distinguishes the records of this run from those of other writers.
-            long mark = System.nanoTime() ^ load.seed();
-            long begun = System.nanoTime();
-            Future<?> writing = writer.submit(() -> write(producer, mark, begun));
-            Histogram latencies = read(consumer, mark, writing, progress);
-            double seconds = (System.nanoTime() - begun) / 1e9;
+            long runId = System.nanoTime() ^ load.seed();
+            long startNanos = System.nanoTime();
+            Future<?> writing = writer.submit(() -> write(producer, runId, startNanos));
+            Histogram latencies = read(consumer, runId, writing, progress);
+            double seconds = (System.nanoTime() - startNanos) / 1e9;
             return new Result(
                     load.records(),
                     seconds,
@@ -82,31 +82,31 @@ public final class EndToEndBench {
         }
     }
 
-    private void write(Producer<byte[], byte[]> producer, long mark, long begun) {
+    private void write(Producer<byte[], byte[]> producer, long runId, long startNanos) {
         BenchPayload payload = new BenchPayload(load.seed(), load.size(), load.keys());
-        Pacer pacer = Pacer.ofRate(load.rate(), begun);
+        Pacer pacer = Pacer.ofRate(load.rate(), startNanos);
         for (long i = 0; i < load.warmUp() + load.records(); i++) {
             long due = pacer.awaitTurn(i);
             // Both times come from this process, so its own clock is enough.
-            producer.send(ProducerRecord.of(load.topic(), payload.key(i), payload.markedValue(i, mark, due)))
+            producer.send(ProducerRecord.of(load.topic(), payload.key(i), payload.markedValue(i, runId, due)))
                     .whenComplete((metadata, failure) -> firstFailure.compareAndSet(null, failure));
         }
         producer.flush();
     }
 
-    private Histogram read(Consumer<byte[], byte[]> consumer, long mark, Future<?> writing, LongConsumer progress)
+    private Histogram read(Consumer<byte[], byte[]> consumer, long runId, Future<?> writing, LongConsumer progress)
             throws InterruptedException, ExecutionException, TimeoutException {
         Histogram latencies = Latency.newHistogram();
         long seen = 0;
         long lastSeen = System.nanoTime();
         while (seen < load.warmUp() + load.records()) {
-            for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL)) {
+            for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL_TIMEOUT)) {
                 byte[] value = record.valueBytes();
-                if (value == null || value.length < Load.SMALLEST) {
+                if (value == null || value.length < Load.MIN_SIZE) {
                     continue;
                 }
                 ByteBuffer marked = ByteBuffer.wrap(value);
-                if (marked.getLong() == mark) {
+                if (marked.getLong() == runId) {
                     seen++;
                     lastSeen = System.nanoTime();
                     if (seen > load.warmUp()) {
@@ -122,9 +122,9 @@ public final class EndToEndBench {
             if (failure != null) {
                 throw new ExecutionException(failure);
             }
-            if (System.nanoTime() - lastSeen > TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS)) {
+            if (System.nanoTime() - lastSeen > TimeUnit.SECONDS.toNanos(IDLE_TIMEOUT_SECONDS)) {
                 throw new TimeoutException(
-                        "nothing was read for " + PATIENCE_SECONDS + " s; " + seen + " records were");
+                        "nothing was read for " + IDLE_TIMEOUT_SECONDS + " s; " + seen + " records were read before");
             }
         }
         return latencies;

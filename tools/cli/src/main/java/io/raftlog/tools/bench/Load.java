@@ -29,11 +29,11 @@ public record Load(
         long warmUp,
         long seed) {
     /** Room for the time that {@link EndToEndBench} puts into a value. */
-    static final int SMALLEST = 16;
+    static final int MIN_SIZE = 16;
 
     public Load {
         require(records > 0, "records must be at least 1");
-        require(size >= SMALLEST, "size must be at least " + SMALLEST);
+        require(size >= MIN_SIZE, "size must be at least " + MIN_SIZE);
         require(producers > 0, "producers must be at least 1");
         require(rate >= 0, "rate must not be negative");
         require(keys >= 0, "keys must not be negative");
@@ -46,8 +46,8 @@ public record Load(
                 topic, count, size, batchBytes, linger, producers, rate, bufferBytes, compression, keys, warmUp, seed);
     }
 
-    private static void require(boolean holds, String rule) {
-        if (!holds) {
+    private static void require(boolean condition, String rule) {
+        if (!condition) {
             throw new IllegalArgumentException(rule);
         }
     }

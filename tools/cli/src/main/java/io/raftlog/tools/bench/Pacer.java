@@ -3,14 +3,14 @@ package io.raftlog.tools.bench;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Decides when each record of a load is due. With a rate, the schedule does not depend on the answers: latency counted
+ * Decides when each record of a load is due. With a rate, the schedule does not depend on the responses: latency counted
  * from it includes the time that a record waited to be sent. This avoids coordinated omission.
  */
 public interface Pacer {
     /** Waits until record {@code index} is due, and returns that time in nanoseconds. */
     long awaitTurn(long index);
 
-    /** No schedule: a record is due when it is asked for. */
+    /** No schedule: a record is due immediately. */
     static Pacer unlimited() {
         return index -> System.nanoTime();
     }
@@ -21,11 +21,11 @@ public interface Pacer {
      */
     static Pacer ofRate(double perSecond, long startNanos) {
         double intervalNanos = 1e9 / perSecond;
-        long shortestPause = perSecond > 10_000 ? 500_000 : 0;
+        long minPauseNanos = perSecond > 10_000 ? 500_000 : 0;
         return index -> {
             long due = startNanos + Math.round(index * intervalNanos);
-            for (long left = due - System.nanoTime(); left > 0; left = due - System.nanoTime()) {
-                LockSupport.parkNanos(Math.max(left, shortestPause));
+            for (long remaining = due - System.nanoTime(); remaining > 0; remaining = due - System.nanoTime()) {
+                LockSupport.parkNanos(Math.max(remaining, minPauseNanos));
             }
             return due;
         };

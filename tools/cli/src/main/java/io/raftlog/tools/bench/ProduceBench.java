@@ -78,7 +78,7 @@ public final class ProduceBench {
         private final LongAdder failed = new LongAdder();
         private volatile @Nullable Throwable firstFailure;
         private volatile long lastAcknowledged;
-        private final long begun = System.nanoTime();
+        private final long startNanos = System.nanoTime();
 
         Run(List<Producer<byte[], byte[]>> producers, Load part) {
             this.producers = producers;
@@ -105,11 +105,11 @@ public final class ProduceBench {
         private void send(int sender, LongConsumer progress) {
             Producer<byte[], byte[]> producer = producers.get(sender);
             int senders = producers.size();
-            Pacer pacer = part.rate() == 0 ? Pacer.unlimited() : Pacer.ofRate(part.rate(), begun);
+            Pacer pacer = part.rate() == 0 ? Pacer.unlimited() : Pacer.ofRate(part.rate(), startNanos);
             for (long i = sender; i < part.records() && firstFailure == null; i += senders) {
                 long due = pacer.awaitTurn(i);
                 producer.send(ProducerRecord.of(part.topic(), payload.key(i), payload.value(i)))
-                        .whenComplete((metadata, failure) -> answered(due, metadata, failure));
+                        .whenComplete((metadata, failure) -> onCompletion(due, metadata, failure));
                 if (i % 1000 == 0) {
                     progress.accept(acknowledged.sum());
                 }
@@ -117,7 +117,7 @@ public final class ProduceBench {
             producer.flush();
         }
 
-        private void answered(long due, @Nullable RecordMetadata metadata, @Nullable Throwable failure) {
+        private void onCompletion(long due, @Nullable RecordMetadata metadata, @Nullable Throwable failure) {
             if (metadata == null) {
                 failed.increment();
                 firstFailure = firstFailure == null ? failure : firstFailure;
@@ -130,7 +130,7 @@ public final class ProduceBench {
         }
 
         ProduceResult result(ClusterUsage.Before before, ProcessUsage clientBefore) {
-            double seconds = Math.max(1, lastAcknowledged - begun) / 1e9;
+            double seconds = Math.max(1, lastAcknowledged - startNanos) / 1e9;
             long bytes = acknowledged.sum() * part.size();
             return new ProduceResult(
                     acknowledged.sum(),

@@ -41,20 +41,20 @@ public final class Main {
     public static int run(Stdio stdio, String... arguments) {
         RaftlogCommand root = new RaftlogCommand(stdio);
         try {
-            requireText(stdio, arguments);
+            requireDecodable(stdio, arguments);
             StringWriter help = new StringWriter();
             int exitCode = commandLine(root).setOut(new PrintWriter(help)).execute(arguments);
             stdio.out().write(help.toString().getBytes(StandardCharsets.UTF_8));
-            // Also the output of a command that failed later.
+            // A command that failed may have buffered output, too.
             stdio.out().flush();
             return exitCode;
-        } catch (CommandFailure unfit) {
-            return report(unfit, root);
+        } catch (CommandFailure failure) {
+            return report(failure, root);
         }
     }
 
     /** Java replaces bytes that are invalid in the locale's encoding by U+FFFD. Two keys could silently become one. */
-    private static void requireText(Stdio stdio, String... arguments) {
+    private static void requireDecodable(Stdio stdio, String... arguments) {
         Stream<String> settings = stdio.environment().entrySet().stream()
                 .filter(each -> each.getKey().startsWith("RAFTLOG_"))
                 .map(Map.Entry::getValue);
@@ -87,17 +87,17 @@ public final class Main {
                 .setUsageHelpAutoWidth(true)
                 .setUsageHelpLongOptionsMaxWidth(32)
                 .setErr(stdio.err())
-                .registerConverter(Duration.class, converted(Units::parseDuration))
-                .registerConverter(Size.class, converted(text -> new Size(Units.parseBytes(text))))
-                .registerConverter(LogPosition.class, converted(text -> LogPosition.parse(text, Instant.now())))
-                .setParameterExceptionHandler((failure, given) -> refuse(failure, stdio))
+                .registerConverter(Duration.class, converter(Units::parseDuration))
+                .registerConverter(Size.class, converter(text -> new Size(Units.parseBytes(text))))
+                .registerConverter(LogPosition.class, converter(text -> LogPosition.parse(text, Instant.now())))
+                .setParameterExceptionHandler((failure, arguments) -> reportUsageError(failure, stdio))
                 .setExecutionExceptionHandler((failure, command, parsed) -> report(failure, root));
         boolean colour = stdio.terminals().contains("out")
                 && stdio.environment().getOrDefault("NO_COLOR", "").isEmpty();
         return line.setColorScheme(CommandLine.Help.defaultColorScheme(colour ? Ansi.ON : Ansi.OFF));
     }
 
-    private static <T> CommandLine.ITypeConverter<T> converted(java.util.function.Function<String, T> parse) {
+    private static <T> CommandLine.ITypeConverter<T> converter(java.util.function.Function<String, T> parse) {
         return text -> {
             try {
                 return parse.apply(text);
@@ -107,16 +107,16 @@ public final class Main {
         };
     }
 
-    private static int refuse(ParameterException failure, Stdio stdio) {
-        if (isNounAlone(failure)) {
+    private static int reportUsageError(ParameterException failure, Stdio stdio) {
+        if (isMissingSubcommand(failure)) {
             failure.getCommandLine().usage(stdio.err());
             return ExitCode.USAGE.number();
         }
         stdio.err().println("raftlog: " + failure.getMessage());
-        List<String> meant =
+        List<String> suggestions =
                 failure instanceof UnmatchedArgumentException unmatched ? unmatched.getSuggestions() : List.of();
-        if (!meant.isEmpty()) {
-            stdio.err().println("  did you mean: " + String.join(", ", meant));
+        if (!suggestions.isEmpty()) {
+            stdio.err().println("  did you mean: " + String.join(", ", suggestions));
         }
         stdio.err()
                 .println("  see: " + failure.getCommandLine().getCommandSpec().qualifiedName() + " --help");
@@ -124,13 +124,13 @@ public final class Main {
     }
 
     /** {@code raftlog} or {@code raftlog topic} without a verb shows the help instead of an error. */
-    private static boolean isNounAlone(ParameterException failure) {
+    private static boolean isMissingSubcommand(ParameterException failure) {
         return failure.getClass() == ParameterException.class
                 && !(failure.getCommandLine().getCommand() instanceof Subcommand);
     }
 
     private static int report(Exception failure, RaftlogCommand root) {
-        if (failure instanceof Stdout.ReaderGone) {
+        if (failure instanceof Stdout.BrokenPipeException) {
             return ExitCode.OK.number();
         }
         Stdio stdio = root.stdio();

@@ -1,4 +1,4 @@
-/** The {@code raftlog} command: one class per subcommand, with the same name. */
+/** The {@code raftlog} command: one class per noun, with its verbs as nested classes or beside it. */
 @NullMarked
 package io.raftlog.tools.cli;
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Lines implements Closeable {
     /** Far above any record limit; keeps a file without line feeds from filling the memory. */
-    static final int LONGEST = 64 * 1024 * 1024;
+    static final int MAX_LINE_BYTES = 64 * 1024 * 1024;
 
     private static final int BUFFER_BYTES = 128 * 1024;
 
@@ -28,7 +28,7 @@ public final class Lines implements Closeable {
     private long number;
 
     public Lines(InputStream raw) throws IOException {
-        this.in = Gzip.unpackedIfPacked(raw);
+        this.in = Gzip.maybeDecompress(raw);
     }
 
     public static Lines of(Path file) throws IOException {
@@ -67,7 +67,7 @@ public final class Lines implements Closeable {
     }
 
     /** Whether the whole next line is available, so that {@link #next} does not block. */
-    public boolean hasNextAtHand() {
+    public boolean hasBufferedLine() {
         for (int i = position; i < limit; i++) {
             if (buffer[i] == '\n') {
                 return true;
@@ -94,8 +94,8 @@ public final class Lines implements Closeable {
 
     private void append(int end) throws IOException {
         int more = end - position;
-        if (lineLength + more > LONGEST) {
-            throw new IOException("line " + (number + 1) + " is longer than " + LONGEST + " bytes");
+        if (lineLength + more > MAX_LINE_BYTES) {
+            throw new IOException("line " + (number + 1) + " is longer than " + MAX_LINE_BYTES + " bytes");
         }
         if (lineLength + more > line.length) {
             line = Arrays.copyOf(line, Math.max(line.length * 2, lineLength + more));

@@ -37,7 +37,7 @@ class BackupFolderTest {
 
     @Test
     void largeFilesOfTheLastBackupAreLinked() throws IOException {
-        Path old = made(NOON, topic(ID, false, FIRST, SECOND, SMALL));
+        Path old = complete(NOON, topic(ID, false, FIRST, SECOND, SMALL));
 
         assertThat(linked(topic(ID, false), 0)).containsExactly(FIRST, SECOND);
         assertThat(linked(topic(ID, false), 100)).containsExactly(SECOND);
@@ -47,18 +47,18 @@ class BackupFolderTest {
 
     @Test
     void nothingIsLinkedThatMayHaveChanged() throws IOException {
-        made(NOON, topic(ID, false, FIRST));
+        complete(NOON, topic(ID, false, FIRST));
 
         assertThat(linked(topic(ID, true), 0)).isEmpty();
         assertThat(linked(topic(UUID.randomUUID(), false), 0)).isEmpty();
 
-        made(NOON.plusSeconds(1), topic(ID, true, FIRST));
+        complete(NOON.plusSeconds(1), topic(ID, true, FIRST));
         assertThat(linked(topic(ID, false), 0)).isEmpty();
     }
 
     @Test
-    void anInterruptedBackupIsContinuedAndThenGone() throws IOException {
-        made(NOON, topic(ID, false, FIRST));
+    void anInterruptedBackupIsResumedAndThenDeleted() throws IOException {
+        complete(NOON, topic(ID, false, FIRST));
         Path interrupted;
         try (BackupFolder backups = BackupFolder.open(folder)) {
             interrupted = backups.begin(NOON.plusSeconds(1));
@@ -68,13 +68,13 @@ class BackupFolderTest {
 
         assertThat(linked(topic(ID, false), 0)).containsExactly(FIRST, SECOND);
 
-        made(NOON.plusSeconds(2), topic(ID, false, FIRST));
+        complete(NOON.plusSeconds(2), topic(ID, false, FIRST));
         assertThat(interrupted).doesNotExist();
         assertThat(BackupFolder.find(folder)).hasFileName("2026-01-31T12-00-02.000Z");
     }
 
     @Test
-    void whatAnInterruptedBackupDidNotFinishIsDeletedByTheNext() throws IOException {
+    void unfinishedFilesOfAnInterruptedBackupAreDeleted() throws IOException {
         Path killed;
         Path killedAtOnce;
         Path unfinished;
@@ -105,7 +105,7 @@ class BackupFolderTest {
 
     @Test
     void aFileThatIsGoneIsCopiedAgain() throws IOException {
-        Path old = made(NOON, topic(ID, false, FIRST, SECOND));
+        Path old = complete(NOON, topic(ID, false, FIRST, SECOND));
         Files.delete(BackupFolder.of(old, "orders", 0).resolve(SECOND.name()));
 
         assertThat(linked(topic(ID, false), 0)).isEmpty();
@@ -135,7 +135,7 @@ class BackupFolderTest {
         }
     }
 
-    private Path made(Instant at, Topic topic) throws IOException {
+    private Path complete(Instant at, Topic topic) throws IOException {
         try (BackupFolder backups = BackupFolder.open(folder)) {
             Path begun = backups.begin(at);
             return backups.complete(begun, write(begun, topic));

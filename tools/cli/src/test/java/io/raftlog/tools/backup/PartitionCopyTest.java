@@ -28,7 +28,7 @@ class PartitionCopyTest implements Backup.Listener {
 
     private final NavigableMap<Long, Integer> keysByOffset = new TreeMap<>();
     private final List<Integer> keysRead = new ArrayList<>();
-    private final List<String> said = new ArrayList<>();
+    private final List<String> warnings = new ArrayList<>();
     private Runnable afterEachRead = () -> {};
     private long end;
 
@@ -43,16 +43,16 @@ class PartitionCopyTest implements Backup.Listener {
         copy();
 
         assertThat(keysRead).containsExactly(0, 1, 3, 4, 2);
-        assertThat(said).isEmpty();
+        assertThat(warnings).isEmpty();
     }
 
     @Test
-    void aCopyThatCannotKeepUpEndsAndSaysSo() throws Exception {
+    void aCopyThatCannotKeepUpEndsWithAWarning() throws Exception {
         afterEachRead = () -> IntStream.of((int) end + 100, 2, 2).forEach(this::write);
 
         copy();
 
-        assertThat(said).singleElement().asString().contains("t/0", "may lack keys");
+        assertThat(warnings).singleElement().asString().contains("t/0", "may lack keys");
     }
 
     private void copy() throws Exception {
@@ -85,12 +85,12 @@ class PartitionCopyTest implements Backup.Listener {
     }
 
     @Override
-    public void copied(int bytes) {
+    public void onRead(int bytes) {
         afterEachRead.run();
     }
 
     @Override
-    public void say(String line) {
-        said.add(line);
+    public void warn(String line) {
+        warnings.add(line);
     }
 }

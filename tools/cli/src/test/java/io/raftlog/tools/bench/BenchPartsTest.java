@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class BenchPartsTest {
     @Test
-    void aRateIsAScheduleThatDoesNotWaitForLateComers() {
+    void theScheduleDoesNotShiftWhenTheCallerIsLate() {
         long start = System.nanoTime() - TimeUnit.SECONDS.toNanos(10);
         Pacer pacer = Pacer.ofRate(1000, start);
 
@@ -25,7 +25,7 @@ class BenchPartsTest {
 
     @ParameterizedTest
     @ValueSource(doubles = {1_000, 100_000})
-    void aTurnIsNeverGivenEarly(double perSecond) {
+    void aRecordIsNeverDueEarly(double perSecond) {
         long start = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(5);
 
         long due = Pacer.ofRate(perSecond, start).awaitTurn(3);
@@ -81,7 +81,7 @@ class BenchPartsTest {
     }
 
     @Test
-    void aLoadThatCannotBeIsRefused() {
+    void anInvalidLoadIsRefused() {
         assertThatThrownBy(() -> load(0, 1024)).hasMessageContaining("records");
         assertThatThrownBy(() -> load(1, 15)).hasMessageContaining("size");
     }

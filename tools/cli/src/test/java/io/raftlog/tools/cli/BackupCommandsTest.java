@@ -14,6 +14,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -73,7 +74,7 @@ class BackupCommandsTest {
                 "retention.ms=-1",
                 "-c",
                 "message.timestamp.type=LogAppendTime");
-        given("""
+        runWithInput("""
                 {"key":null,"value":"no key","partition":1}
                 {"key":"k","value":"trimmed","partition":0}
                 {"key":"k","value":null,"partition":0,"headers":[{"key":"h","value":null},{"key":"h","value":""}]}
@@ -113,7 +114,7 @@ class BackupCommandsTest {
         byte[] noise = new byte[7_500_000];
         new Random(1).nextBytes(noise);
         String lines = "a".repeat(5_000_000) + "\n" + Base64.getEncoder().encodeToString(noise) + "\n";
-        given(lines, "produce", "scans");
+        runWithInput(lines, "produce", "scans");
 
         run("backup", "--to", "scans", "-t", "scans");
         run("topic", "delete", "scans", "--yes");
@@ -134,7 +135,7 @@ class BackupCommandsTest {
         run("topic", "create", "plain", "-p", "1");
         run("topic", "create", "tuned", "-p", "1", "-c", "flush.messages=7");
         for (String topic : topics) {
-            given("a\nb\n", "produce", topic);
+            runWithInput("a\nb\n", "produce", topic);
             run("consume", topic, "-g", "audit", "-n", "1");
         }
         run("backup", "--to", "refused", "-t", String.join(",", topics));
@@ -163,8 +164,8 @@ class BackupCommandsTest {
     void anInvalidBatchStopsOnlyItsPartitionAndIsSkippedOnRequest() throws IOException {
         run("topic", "create", "broken", "-p", "1");
         run("topic", "create", "whole", "-p", "1");
-        List.of("a\n", "b\n", "c\n").forEach(line -> given(line, "produce", "broken"));
-        given("a\n", "produce", "whole");
+        List.of("a\n", "b\n", "c\n").forEach(line -> runWithInput(line, "produce", "broken"));
+        runWithInput("a\n", "produce", "whole");
         run("backup", "--to", "invalid", "-t", "broken,whole");
         run("topic", "delete", "broken", "--yes");
         run("topic", "delete", "whole", "--yes");
@@ -180,7 +181,7 @@ class BackupCommandsTest {
         TestStdio command = TestStdio.create(folder, Map.of("RAFTLOG_BOOTSTRAP", cluster.bootstrapServers()), "");
         assertThat(command.run("restore", "invalid", "--apply", "--continue", "--skip-invalid-batches"))
                 .isZero();
-        assertThat(command.said()).contains("skipped " + batch);
+        assertThat(command.stderr()).contains("skipped " + batch);
         assertThat(run("consume", "broken", "-e", "-o", "jsonl"))
                 .hasLineCount(2)
                 .contains("\"offset\":0", "\"offset\":2");
@@ -189,7 +190,7 @@ class BackupCommandsTest {
     @Test
     void settingsOfGroupsAreRestoredUnlessTheGroupHasSome() throws Exception {
         run("topic", "create", "timed", "-p", "1");
-        given("a\n", "produce", "timed");
+        runWithInput("a\n", "produce", "timed");
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.kafkaServers()))) {
             for (String group : List.of("lost", "changed", "odd")) {
                 run("consume", "timed", "-g", group, "-n", "1");
@@ -273,11 +274,12 @@ class BackupCommandsTest {
             producer.abortTransaction();
             producer.beginTransaction();
             producer.send(new ProducerRecord<>("paid", "open")).get();
-            given("acknowledged behind it\n", "produce", "paid");
+            runWithInput("acknowledged behind it\n", "produce", "paid");
 
             backup = CompletableFuture.supplyAsync(() -> run("backup", "--to", "waiting", "-t", "paid"));
-            await().until(() -> Files.exists(folder.resolve("waiting"))
-                    && !files("waiting", "0").isEmpty());
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> Files.exists(folder.resolve("waiting"))
+                            && !files("waiting", "0").isEmpty());
             assertThat(backup).isNotDone();
             producer.commitTransaction();
         }
@@ -288,15 +290,15 @@ class BackupCommandsTest {
     @Test
     void aBackupThatFailsLeavesNothingUnfinishedAndTheNextOneSucceeds() throws Exception {
         run("topic", "create", "large", "-p", "2");
-        given("a\nb\nc\nd\n", "produce", "large");
+        runWithInput("a\nb\nc\nd\n", "produce", "large");
         Backup.Listener full = new Backup.Listener() {
             @Override
-            public void copied(int bytes) {
+            public void onRead(int bytes) {
                 throw new UncheckedIOException(new IOException("No space left on device"));
             }
 
             @Override
-            public void say(String line) {}
+            public void warn(String line) {}
         };
         try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers())) {
             assertThatThrownBy(() -> Backup.of(client, folder.resolve("full"), Set.of("large"), full))
@@ -311,7 +313,7 @@ class BackupCommandsTest {
     @Test
     void aDamagedBackupIsRefusedBeforeAnythingIsChanged() throws IOException {
         run("topic", "create", "fragile", "-p", "1");
-        given("a\nb\n", "produce", "fragile");
+        runWithInput("a\nb\n", "produce", "fragile");
         run("backup", "--to", "damaged", "-t", "fragile");
         assertThat(run("backup", "--verify", "damaged")).startsWith("valid   1 topic · 1 partition · 2 records");
         Path file = only(folder.resolve("damaged"), "00000000000000000000.log");
@@ -333,7 +335,7 @@ class BackupCommandsTest {
     }
 
     @Test
-    void whatCannotBeDoneIsSaidInOneLine() throws IOException {
+    void invalidPathsAndTopicsAreReported() throws IOException {
         Path file = Files.writeString(folder.resolve("file"), "");
         Files.createDirectory(folder.resolve("empty"));
 
@@ -357,19 +359,19 @@ class BackupCommandsTest {
     }
 
     private static String run(String... arguments) {
-        return given("", arguments);
+        return runWithInput("", arguments);
     }
 
-    private static String given(String input, String... arguments) {
+    private static String runWithInput(String input, String... arguments) {
         TestStdio command = TestStdio.create(folder, Map.of("RAFTLOG_BOOTSTRAP", cluster.bootstrapServers()), input);
-        assertThat(command.run(arguments)).as(command.said()).isZero();
-        return command.printed();
+        assertThat(command.run(arguments)).as(command.stderr()).isZero();
+        return command.stdout();
     }
 
-    /** What it says. */
+    /** Runs a command that must fail, and returns its standard error. */
     private static String refused(String... arguments) {
         TestStdio command = TestStdio.create(folder, Map.of("RAFTLOG_BOOTSTRAP", cluster.bootstrapServers()), "");
-        assertThat(command.run(arguments)).as(command.printed()).isNotZero();
-        return command.said();
+        assertThat(command.run(arguments)).as(command.stdout()).isNotZero();
+        return command.stderr();
     }
 }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands on a cluster of one node, from arguments to output, exit code and what they left behind. */
+/** Commands on a cluster of one node, from arguments to output, exit code and effects. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ClusterCommandsTest {
     private static final int FIRST_PORT = 22_061;
@@ -57,7 +57,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void produceLeavesNoRecordOutForAReaderThatIsGone() {
+    void produceSendsAllRecordsDespiteABrokenPipe() {
         create("unread", 1);
         int records = 3000;
         String lines =
@@ -66,12 +66,12 @@ class ClusterCommandsTest {
 
         int exit = Main.run(input.writingTo("Broken pipe"), onCluster("produce", "unread", "-o", "jsonl"));
 
-        assertThat(exit).as(input.said()).isZero();
+        assertThat(exit).as(input.stderr()).isZero();
         assertThat(end("unread")).isEqualTo(records);
     }
 
     @Test
-    void produceSaysHowFarItCameWhenItsResultCannotBeWritten() {
+    void produceReportsItsProgressWhenOutputFails() {
         create("full", 1);
         String lines = "a line\n".repeat(3000);
         TestStdio input = TestStdio.create(folder, Map.of(), lines);
@@ -79,13 +79,13 @@ class ClusterCommandsTest {
         int exit = Main.run(input.writingTo("No space left on device"), onCluster("produce", "full", "-o", "jsonl"));
 
         assertThat(exit).isEqualTo(1);
-        assertThat(input.said())
+        assertThat(input.stderr())
                 .contains("No space left on device")
                 .containsPattern("records were read and sent until");
     }
 
     @Test
-    void consumeThatWaitsForRecordsEndsWhenItsReaderIsGone() throws Exception {
+    void anIdleConsumeExitsOnABrokenPipe() throws Exception {
         create("watched", 1);
         assertThat(TestStdio.create(folder, Map.of(), "one\n").run(onCluster("produce", "watched")))
                 .isZero();
@@ -126,69 +126,70 @@ class ClusterCommandsTest {
 
         TestStdio copying = TestStdio.create(folder, Map.of(), original);
         assertThat(copying.run(onCluster("produce", "copy", "--input-format", "jsonl", "--keep-partitions")))
-                .as(copying.said())
+                .as(copying.stderr())
                 .isZero();
 
         assertThat(original.lines()).hasSize(5);
-        assertThat(withoutPlace(consumed("copy"))).containsExactlyInAnyOrderElementsOf(withoutPlace(original));
+        assertThat(withoutTopicAndEpoch(consumed("copy")))
+                .containsExactlyInAnyOrderElementsOf(withoutTopicAndEpoch(original));
         TestStdio careless = TestStdio.create(folder, Map.of(), original);
         assertThat(careless.run(onCluster("produce", "copy"))).isEqualTo(2);
-        assertThat(careless.said()).contains("line 1 is a record as consume -o jsonl prints it");
+        assertThat(careless.stderr()).contains("line 1 is a record as consume -o jsonl prints it");
     }
 
     private static String consumed(String topic) {
         TestStdio reading = TestStdio.create(folder, Map.of(), "");
         assertThat(reading.run(onCluster("consume", topic, "-e", "-o", "jsonl")))
-                .as(reading.said())
+                .as(reading.stderr())
                 .isZero();
-        return reading.printed();
+        return reading.stdout();
     }
 
     /** What a copy may differ in: the topic's name, and the leader's epoch. */
-    private static List<String> withoutPlace(String records) {
+    private static List<String> withoutTopicAndEpoch(String records) {
         return records.lines()
                 .map(line -> line.replaceAll("\"(topic\":\"[a-z]+\"|leaderEpoch\":\\d+),", ""))
                 .toList();
     }
 
     @Test
-    void whatIsRefusedNamesItsLine() {
+    void aRefusedRecordIsReportedWithItsLine() {
         create("narrow", 1);
         assertThat(run.run(onCluster("topic", "alter", "narrow", "-c", "max.message.bytes=1024")))
-                .as(run.said())
+                .as(run.stderr())
                 .isZero();
         TestStdio input = TestStdio.create(folder, Map.of(), "a\nb\n" + "c".repeat(5_000) + "\nd\n");
 
         assertThat(input.run(onCluster("produce", "narrow"))).isEqualTo(1);
 
-        assertThat(input.said())
+        assertThat(input.stderr())
                 .contains("line 3: ")
                 .contains("not written: line 3")
                 .contains("the other lines up to ");
     }
 
     @Test
-    void aPartitionBelowZeroIsNotFound() {
+    void aNegativePartitionIsNotFound() {
         create("few", 2);
 
         TestStdio input = TestStdio.create(folder, Map.of(), "a line\n");
 
         assertThat(input.run(onCluster("produce", "few", "-p", "-1"))).isEqualTo(3);
 
-        assertThat(input.said()).startsWith("RL-1005 topic \"few\" has partitions 0 to 1, not -1");
+        assertThat(input.stderr()).startsWith("RL-1005 topic \"few\" has partitions 0 to 1, not -1");
     }
 
     @Test
-    void aNodeThatThereIsNotIsNotFound() {
+    void anUnknownNodeIsNotFound() {
         for (String verb : List.of("drain", "undrain", "remove")) {
             assertThat(run.run(onCluster("node", verb, "9", "--yes"))).as(verb).isEqualTo(3);
         }
 
-        assertThat(run.said()).contains("RL-1020 there is no node 9").doesNotContain("RL-1001");
+        assertThat(run.stderr()).contains("RL-1020 there is no node 9").doesNotContain("RL-1001");
     }
 
     @Test
-    void aMemberThatOthersLeaveNoPartitionForEndsWhenAskedTo() {
+    void exitAtEndReturnsIfNoPartitionIsAssigned() {
         create("taken", 1);
         try (Member owner = new Member("crowd", "taken")) {
             owner.awaitPartitions(1);
@@ -196,13 +197,13 @@ class ClusterCommandsTest {
             assertThat(run.run(onCluster("consume", "taken", "-g", "crowd", "-e")))
                     .isZero();
 
-            assertThat(run.printed()).isEmpty();
+            assertThat(run.stdout()).isEmpty();
             assertThat(owner.partitions()).isEqualTo(1);
         }
     }
 
     @Test
-    void aMemberAskedToEndStillWaitsForWhatOthersGiveUp() {
+    void exitAtEndWaitsForPartitionsThatOthersRevoke() {
         create("shared", 2);
         TestStdio input = TestStdio.create(folder, Map.of(), "0 a\n1 b\n");
         assertThat(input.run(onCluster("produce", "shared", "-f", "%p %v\\n"))).isZero();
@@ -212,24 +213,24 @@ class ClusterCommandsTest {
             assertThat(run.run(onCluster("consume", "shared", "-g", "pair", "-e")))
                     .isZero();
 
-            assertThat(run.printed()).matches("[ab]\n");
+            assertThat(run.stdout()).matches("[ab]\n");
         }
     }
 
     @Test
-    void deletingAGroupCanBeTried() {
+    void groupDeleteHasADryRun() {
         create("read", 1);
         assertThat(run.run(onCluster("consume", "read", "-g", "kept", "-e"))).isZero();
 
         assertThat(run.run(onCluster("group", "delete", "kept", "--dry-run"))).isZero();
-        assertThat(run.printed()).startsWith("would delete group kept\n");
+        assertThat(run.stdout()).startsWith("would delete group kept\n");
         assertThat(run.run(onCluster("group", "describe", "kept"))).isZero();
 
         assertThat(run.run(onCluster("group", "delete", "none", "--dry-run"))).isEqualTo(3);
     }
 
     @Test
-    void deletingAGroupThatIsInUseIsRefusedAlreadyWhenTried() {
+    void aDryRunRefusesToDeleteAnActiveGroup() {
         create("used", 1);
         try (Member owner = new Member("busy", "used")) {
             owner.awaitPartitions(1);
@@ -238,62 +239,62 @@ class ClusterCommandsTest {
                     .isEqualTo(1);
         }
 
-        assertThat(run.said()).startsWith("RL-6008 ");
+        assertThat(run.stderr()).startsWith("RL-6008 ");
     }
 
     @Test
-    void undrainingANodeCanBeTried() {
+    void nodeUndrainHasADryRun() {
         assertThat(run.run(onCluster("node", "undrain", "1", "--dry-run", "-o", "jsonl")))
-                .as(run.said())
+                .as(run.stderr())
                 .isZero();
 
-        assertThat(run.printed())
+        assertThat(run.stdout())
                 .isEqualTo("{\"node\":1,\"state\":\"active\",\"clusterId\":\"" + cluster.clusterId() + "\"}\n");
-        assertThat(run.said()).isEmpty();
+        assertThat(run.stderr()).isEmpty();
     }
 
     @Test
-    void callingOffAMoveCanBeTried() {
+    void partitionCancelHasADryRun() {
         create("still", 1);
 
         assertThat(run.run(onCluster("partition", "cancel", "still/0", "--dry-run")))
                 .isZero();
-        assertThat(run.printed()).startsWith("no move of still/0 is in progress\n");
+        assertThat(run.stdout()).startsWith("no move of still/0 is in progress\n");
 
         assertThat(run.run(onCluster("partition", "cancel", "still/1", "--dry-run")))
                 .isEqualTo(3);
-        assertThat(run.said()).startsWith("RL-1005 ");
+        assertThat(run.stderr()).startsWith("RL-1005 ");
     }
 
     @Test
-    void compactingCanBeTried() {
+    void topicCompactHasADryRun() {
         assertThat(run.run(onCluster("topic", "create", "keyed", "-p", "1", "-c", "cleanup.policy=compact")))
                 .isZero();
 
         assertThat(run.run(onCluster("topic", "compact", "keyed", "--now", "--dry-run", "--wait")))
                 .isZero();
 
-        assertThat(run.printed()).contains("would compact keyed below END (nothing changed yet)\n");
+        assertThat(run.stdout()).contains("would compact keyed below END (nothing changed yet)\n");
     }
 
     @Test
-    void whatIsDeletedNamesItsClusterBeforeAndAfter() {
+    void aDeletionNamesTheClusterInPromptAndResult() {
         create("doomed", 1);
 
         assertThat(run.run(onCluster("topic", "delete", "doomed"))).isEqualTo(2);
-        assertThat(run.said()).contains("Cluster: " + cluster.clusterId());
+        assertThat(run.stderr()).contains("Cluster: " + cluster.clusterId());
 
         assertThat(run.run(onCluster("topic", "delete", "doomed", "--yes"))).isZero();
-        assertThat(run.printed()).isEqualTo("deleted doomed\ncluster: " + cluster.clusterId() + "\n");
+        assertThat(run.stdout()).isEqualTo("deleted doomed\ncluster: " + cluster.clusterId() + "\n");
     }
 
     @Test
-    void logLinesAreObjectsForPrograms() {
+    void logLinesCanBePrintedAsJson() {
         TestStdio here = TestStdio.create(folder, Map.of("RAFTLOG_DATA", "cluster"), "");
 
         assertThat(here.run("local", "logs", "1", "-n", "3", "-o", "json")).isZero();
 
-        assertThat(here.printed().lines())
+        assertThat(here.stdout().lines())
                 .isNotEmpty()
                 .allSatisfy(line ->
                         assertThat(line).startsWith("{\"node\":1,\"line\":\"").endsWith("\"}"));
@@ -307,8 +308,8 @@ class ClusterCommandsTest {
 
         assertThat(run.run(onCluster("consume", "yaml", "-e", "-o", "yaml"))).isZero();
 
-        assertThat(run.printed().split("---\n")).hasSize(3);
-        assertThat(run.printed()).contains("\nvalue: \"1\"\n").contains("\nvalue: \"no\"\n");
+        assertThat(run.stdout().split("---\n")).hasSize(3);
+        assertThat(run.stdout()).contains("\nvalue: \"1\"\n").contains("\nvalue: \"no\"\n");
     }
 
     private static void create(String topic, int partitions) {

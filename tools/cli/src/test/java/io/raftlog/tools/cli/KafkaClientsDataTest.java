@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Commands, metrics, backups and the node's log handle every id, offset and timestamp that Kafka's clients can write. */
-@Slow("some hundred commands")
+@Slow("runs about a hundred commands")
 @Timeout(value = 3, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class KafkaClientsDataTest {
     private static final int FIRST_PORT = 22_161;
@@ -92,7 +92,7 @@ class KafkaClientsDataTest {
     @Test
     void groupsWithAnyIdAndOffsetAreShownBackedUpRestoredAndDeleted() throws Exception {
         run("topic", "create", "orders", "-p", "1");
-        given("a\nb\nc\n", "produce", "orders");
+        runWithInput("a\nb\nc\n", "produce", "orders");
         var orders = new TopicPartition("orders", 0);
         Set<String> ids =
                 new LinkedHashSet<>(List.of("", " ", "shop:orders", "..", "@@a", "x".repeat(Names.MAX_ID_BYTES)));
@@ -158,8 +158,8 @@ class KafkaClientsDataTest {
                             run("transaction", "list"),
                             run("transaction", "describe", HOSTILE),
                             run("transaction", "abort", HOSTILE, "--yes")))
-                    .allSatisfy(printed ->
-                            assertThat(printed).contains(Names.escaped(HOSTILE)).doesNotContain(FORGED));
+                    .allSatisfy(stdout ->
+                            assertThat(stdout).contains(Names.escaped(HOSTILE)).doesNotContain(FORGED));
             assertThat(texts(run("group", "members", HOSTILE, "-o", "json"), "clientId"))
                     .containsExactly(HOSTILE);
         }
@@ -207,7 +207,7 @@ class KafkaClientsDataTest {
         }
         String written = records("events");
 
-        given(run("consume", "events", "-e", "-o", "jsonl"), "produce", "copies", "--input-format", "jsonl");
+        runWithInput(run("consume", "events", "-e", "-o", "jsonl"), "produce", "copies", "--input-format", "jsonl");
         run("backup", "--to", "records", "-t", "events");
         run("topic", "delete", "events", "--yes");
         run("restore", "records", "--apply");
@@ -221,9 +221,9 @@ class KafkaClientsDataTest {
     }
 
     @Test
-    void aGroupThatIsRefusedDoesNotStopTheRestorationOfOthers() throws Exception {
+    void aRefusedGroupDoesNotStopTheRestoreOfOthers() throws Exception {
         run("topic", "create", "bills", "-p", "1");
-        given("a\n", "produce", "bills");
+        runWithInput("a\n", "produce", "bills");
         run("consume", "bills", "-n", "1", "-g", "first");
         run("consume", "bills", "-n", "1", "-g", "second");
         run("backup", "--to", "bills", "-t", "bills");
@@ -238,7 +238,7 @@ class KafkaClientsDataTest {
 
         assertThat(stdio.run("restore", "bills", "--apply")).isEqualTo(1);
 
-        assertThat(stdio.said())
+        assertThat(stdio.stderr())
                 .contains("restored, except for", "group \"first\": RL-")
                 .doesNotContain("second");
         assertThat(texts(run("group", "lag", "second", "-o", "json"), "committed"))
@@ -249,17 +249,17 @@ class KafkaClientsDataTest {
     void anEmptyValueBeforeCrLfIsATombstone() {
         run("topic", "create", "keys", "-p", "1");
 
-        given("a:\r\nb:\nc:v\r\n", "produce", "keys", "--key-separator", ":", "-Z");
+        runWithInput("a:\r\nb:\nc:v\r\n", "produce", "keys", "--key-separator", ":", "-Z");
 
         assertThat(run("consume", "keys", "-e", "-f", "%k %V\\n")).isEqualTo("a -1\nb -1\nc 2\n");
     }
 
     @Test
-    void anEmptyGroupToReadInIsBadInput() {
+    void anEmptyGroupIdIsAUsageError() {
         TestStdio stdio = stdio("");
 
         assertThat(stdio.run("consume", "orders", "-g", "")).isEqualTo(2);
-        assertThat(stdio.said()).startsWith("raftlog: -g is empty");
+        assertThat(stdio.stderr()).startsWith("raftlog: -g is empty");
     }
 
     private String text() {
@@ -284,8 +284,7 @@ class KafkaClientsDataTest {
     }
 
     private static String metrics() throws Exception {
-        try (InputStream page = URI.create(
-                        "http://" + cluster.node(1).httpAddress().orElseThrow() + "/metrics")
+        try (InputStream page = URI.create("http://" + cluster.node(1).httpAddress() + "/metrics")
                 .toURL()
                 .openStream()) {
             return new String(page.readAllBytes(), UTF_8);
@@ -305,16 +304,16 @@ class KafkaClientsDataTest {
     }
 
     private static String run(String... arguments) {
-        return given("", arguments);
+        return runWithInput("", arguments);
     }
 
     /** Runs a command that must succeed, and must print no control character unless it prints JSON. */
-    private static String given(String input, String... arguments) {
+    private static String runWithInput(String input, String... arguments) {
         TestStdio stdio = stdio(input);
-        assertThat(stdio.run(arguments)).as(stdio::said).isZero();
+        assertThat(stdio.run(arguments)).as(stdio::stderr).isZero();
         if (Stream.of(arguments).noneMatch(argument -> argument.startsWith("json"))) {
-            assertThat(stdio.printed() + stdio.said()).doesNotContainPattern(RAW_CONTROL);
+            assertThat(stdio.stdout() + stdio.stderr()).doesNotContainPattern(RAW_CONTROL);
         }
-        return stdio.printed();
+        return stdio.stdout();
     }
 }

@@ -20,62 +20,62 @@ class MainTest {
     void aCodeIsExplained() {
         assertThat(run.run("explain", "RL-1004")).isZero();
 
-        assertThat(run.printed()).startsWith("RL-1004 UNKNOWN_TOPIC\n  There is no such topic.");
-        assertThat(run.said()).isEmpty();
+        assertThat(run.stdout()).startsWith("RL-1004 UNKNOWN_TOPIC\n  There is no such topic.");
+        assertThat(run.stderr()).isEmpty();
     }
 
     @Test
     void aCodeAsJsonHasAStableShape() {
         assertThat(run.run("explain", "5001", "-o", "jsonl")).isZero();
 
-        assertThat(run.printed())
+        assertThat(run.stdout())
                 .isEqualTo(
                         "{\"code\":\"RL-5001\",\"name\":\"TIMED_OUT\",\"meaning\":\"No answer within the deadline; it"
                                 + " may have been carried out.\",\"retriable\":true,\"outcome\":\"unknown\"}\n");
     }
 
     @Test
-    void aNoticeOfANodeIsExplainedAsThat() {
+    void aNoticeCodeIsExplainedAsANotice() {
         assertThat(run.run("explain", "RL-4013")).isZero();
 
-        assertThat(run.printed()).contains("No request fails with it").doesNotContain("will fail again");
+        assertThat(run.stdout()).contains("No request fails with it").doesNotContain("will fail again");
     }
 
     @Test
-    void whatDoesNotExistIsExitThreeWithNothingOnStandardOutput() {
+    void notFoundExitsWithThreeAndNoOutput() {
         assertThat(run.run("explain", "RL-9999")).isEqualTo(3);
 
-        assertThat(run.printed()).isEmpty();
-        assertThat(run.said()).startsWith("RL-5007 there is no error code RL-9999\n  list them:  raftlog explain");
+        assertThat(run.stdout()).isEmpty();
+        assertThat(run.stderr()).startsWith("RL-5007 there is no error code RL-9999\n  list them:  raftlog explain");
     }
 
     @Test
-    void aMistypedConfigurationKeyIsToldWhatWasMeant() {
+    void aMistypedConfigurationKeyGetsASuggestion() {
         assertThat(run.run("config", "explain", "nodeid")).isEqualTo(3);
 
-        assertThat(run.said()).contains("did you mean: node.id");
+        assertThat(run.stderr()).contains("did you mean: node.id");
     }
 
     @Test
-    void aMistypedCommandIsUsage() {
+    void aMistypedCommandIsAUsageError() {
         assertThat(run.run("topic", "lst")).isEqualTo(2);
 
-        assertThat(run.said()).contains("did you mean: list").contains("see: raftlog topic --help");
+        assertThat(run.stderr()).contains("did you mean: list").contains("see: raftlog topic --help");
     }
 
     @Test
     void aNounAloneShowsItsVerbs() {
         assertThat(run.run("topic")).isEqualTo(2);
 
-        assertThat(run.said()).contains("Usage: raftlog topic").contains("describe");
+        assertThat(run.stderr()).contains("Usage: raftlog topic").contains("describe");
     }
 
     @Test
-    void globalOptionsMayStandBeforeOrBehindTheCommand() {
+    void globalOptionsWorkBeforeAndAfterTheCommand() {
         assertThat(run.run("-o", "json", "version")).isZero();
         assertThat(run.run("version", "-o", "json")).isZero();
 
-        String[] documents = run.printed().split("(?<=\\})\n");
+        String[] documents = run.stdout().split("(?<=\\})\n");
         assertThat(documents).hasSize(2);
         assertThat(documents[0]).isEqualTo(documents[1]);
     }
@@ -84,53 +84,53 @@ class MainTest {
     void aBadValueNamesTheRule() {
         assertThat(run.run("consume", "t", "--from", "middle")).isEqualTo(2);
 
-        assertThat(run.said()).contains("\"middle\" is not a position: start, end");
+        assertThat(run.stderr()).contains("\"middle\" is not a position: start, end");
     }
 
     @Test
-    void noNodeAnsweringIsExitFourAndAnObjectWhereJsonIsAskedFor() {
+    void anUnreachableClusterExitsWithFourAndAJsonError() {
         int exit = run.run("topic", "list", "-b", "127.0.0.1:1", "--timeout", "500ms", "-o", "json");
 
         assertThat(exit).isEqualTo(4);
-        assertThat(run.printed()).isEmpty();
-        assertThat(run.said()).startsWith("{\"error\":{\"code\":\"RL-5003\"").contains("127.0.0.1:1");
+        assertThat(run.stdout()).isEmpty();
+        assertThat(run.stderr()).startsWith("{\"error\":{\"code\":\"RL-5003\"").contains("127.0.0.1:1");
     }
 
     @Test
-    void aLocalClusterThatWasNeverMadeIsNotFound(@TempDir Path folder) {
+    void aMissingLocalClusterIsNotFound(@TempDir Path folder) {
         TestStdio here = TestStdio.create(folder, Map.of(), "");
 
         assertThat(here.run("local", "status")).isEqualTo(3);
 
-        assertThat(here.said())
-                .isEqualTo("RL-5007 there is no local cluster in .raftlog/local\n  make one:  raftlog local start\n");
+        assertThat(here.stderr())
+                .isEqualTo("RL-5007 there is no local cluster in .raftlog/local\n  create one:  raftlog local start\n");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"topic delete orders --yes", "topic list", "produce orders", "bench produce"})
-    void aClusterThatIsKeptHereAndDoesNotRunIsNotReplacedByAnother(String command, @TempDir Path folder) {
+    void aStoppedLocalClusterIsReportedAsUnavailable(String command, @TempDir Path folder) {
         String clusterId = LocalCluster.create(folder.resolve("c"), LocalCluster.Layout.DEFAULT.withFirstPort(22_000))
                 .clusterId();
         TestStdio here = TestStdio.create(folder, Map.of("RAFTLOG_DATA", "c"), "");
 
         assertThat(here.run(command.split(" "))).isEqualTo(4);
 
-        assertThat(here.said())
-                .startsWith("RL-5003 the cluster " + clusterId + " in " + folder.resolve("c") + " does not run\n")
+        assertThat(here.stderr())
+                .startsWith("RL-5003 the cluster " + clusterId + " in " + folder.resolve("c") + "  is not running\n")
                 .contains("raftlog local start");
     }
 
     @Test
-    void whereNoClusterIsNamedAndNoneIsKeptNoneIsGuessed(@TempDir Path folder) {
+    void thereIsNoDefaultBootstrapAddress(@TempDir Path folder) {
         TestStdio here = TestStdio.create(folder, Map.of(), "");
 
         assertThat(here.run("topic", "delete", "orders", "--yes")).isEqualTo(2);
 
-        assertThat(here.said()).startsWith("raftlog: no cluster is named").contains("-b HOST:PORT");
+        assertThat(here.stderr()).startsWith("raftlog: no cluster is named").contains("-b HOST:PORT");
     }
 
     @Test
-    void whatJavaCouldNotDecodeIsRefusedWhereverItStands() {
+    void undecodableArgumentsPathsAndVariablesAreRefused() {
         String lost = "m\uFFFD\uFFFDller";
         TestStdio elsewhere = TestStdio.create(Path.of("/", lost), Map.of(), "");
         TestStdio configured = TestStdio.create(Path.of("/"), Map.of("RAFTLOG_DATA", lost), "");
@@ -139,7 +139,7 @@ class MainTest {
         assertThat(elsewhere.run("version")).isEqualTo(2);
         assertThat(configured.run("version")).isEqualTo(2);
 
-        assertThat(run.said()).contains("invalid in this locale's encoding").contains("LC_ALL=C.UTF-8");
+        assertThat(run.stderr()).contains("invalid in this locale's encoding").contains("LC_ALL=C.UTF-8");
     }
 
     @Test
@@ -148,7 +148,7 @@ class MainTest {
         TestStdio here = TestStdio.create(folder, Map.of("RAFTLOG_DATA", "c"), "");
 
         assertThat(here.run("local", "destroy")).isEqualTo(2);
-        assertThat(here.said()).contains("add --yes");
+        assertThat(here.stderr()).contains("add --yes");
         assertThat(LocalCluster.open(folder.resolve("c"))).isPresent();
 
         assertThat(here.run("local", "destroy", "--dry-run")).isZero();
@@ -162,37 +162,37 @@ class MainTest {
     void aBrokenNodeConfigurationIsRefusedByItsKey() {
         assertThat(run.run("server", "start", "--set", "nodeid=1")).isEqualTo(1);
 
-        assertThat(run.said()).startsWith("RL-4002 ").contains("nodeid").contains("node.id");
+        assertThat(run.stderr()).startsWith("RL-4002 ").contains("nodeid").contains("node.id");
     }
 
     @Test
-    void aReaderThatIsGoneEndsTheCommandQuietly() {
+    void aBrokenPipeEndsTheCommandQuietly() {
         assertThat(Main.run(run.writingTo("Broken pipe"), "config", "list")).isZero();
         assertThat(Main.run(run.writingTo("Broken pipe"), "completion", "bash")).isZero();
         assertThat(Main.run(run.writingTo("Broken pipe"), "--help")).isZero();
 
-        assertThat(run.said()).isEmpty();
+        assertThat(run.stderr()).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"config list", "config list -o json", "completion bash", "explain RL-1004", "--help"})
-    void aResultThatCannotBeWrittenIsAFailureThatSaysWhy(String command) {
+    void anOutputErrorFailsTheCommand(String command) {
         assertThat(Main.run(run.writingTo("No space left on device"), command.split(" ")))
                 .isEqualTo(1);
 
-        assertThat(run.said())
+        assertThat(run.stderr())
                 .contains("cannot write standard output: No space left on device")
                 .hasLineCount(1);
     }
 
     @Test
-    void aLocalClusterThatCannotBeKeptThereSaysWhereElse(@TempDir Path folder) throws IOException {
+    void anUnusableDataDirectoryGetsAHint(@TempDir Path folder) throws IOException {
         Path file = Files.createFile(folder.resolve("file"));
 
         assertThat(run.run("local", "start", "--data", file.resolve("x").toString()))
                 .isEqualTo(1);
 
-        assertThat(run.said())
+        assertThat(run.stderr())
                 .startsWith("raftlog: cannot read " + file.resolve("x"))
                 .contains("--data DIR")
                 .doesNotContain("unexpected");
@@ -204,15 +204,15 @@ class MainTest {
         assertThat(run.run("bench", measurement, "--hgrm", "/nodir/f", "-b", "127.0.0.1:1"))
                 .isEqualTo(2);
 
-        assertThat(run.said()).contains("cannot write /nodir/f").doesNotContain("unexpected");
+        assertThat(run.stderr()).contains("cannot write /nodir/f").doesNotContain("unexpected");
     }
 
     @Test
-    void aFileToProduceThatThereIsNotIsNotFound() {
+    void aMissingInputFileIsNotFound() {
         assertThat(run.run("produce", "orders", "--input", "nofile", "-b", "127.0.0.1:1"))
                 .isEqualTo(3);
 
-        assertThat(run.said())
+        assertThat(run.stderr())
                 .startsWith("RL-5007 there is no file ")
                 .contains("nofile")
                 .doesNotContain("unexpected");
@@ -222,6 +222,6 @@ class MainTest {
     void theCompletionScriptKnowsTheCommands() {
         assertThat(run.run("completion", "bash")).isZero();
 
-        assertThat(run.printed()).contains("local").contains("describe").contains("--key-field");
+        assertThat(run.stdout()).contains("local").contains("describe").contains("--key-field");
     }
 }

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes under load, watched over HTTP and by a real Prometheus. The third one takes no records: it lacks space. */
+/** Three nodes under load, watched over HTTP and by a real Prometheus. The disk of node 3 counts as full. */
 @Slow("starts three nodes, and waits until Prometheus has seen them change")
 class MonitoringTest {
     private static final int FIRST_PORT = 22_081;
@@ -71,7 +71,7 @@ class MonitoringTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static LocalCluster cluster;
     private static RaftlogClient client;
-    private static volatile boolean ending;
+    private static volatile boolean stopping;
     private static Thread load;
 
     @BeforeAll
@@ -86,7 +86,7 @@ class MonitoringTest {
 
     @AfterAll
     static void destroy() throws InterruptedException {
-        ending = true;
+        stopping = true;
         if (load != null) {
             load.join(DEADLINE.toMillis());
         }
@@ -101,7 +101,7 @@ class MonitoringTest {
                         .group("ledger")
                         .topics("orders")
                         .build()) {
-            for (int i = 0; !ending; i++) {
+            for (int i = 0; !stopping; i++) {
                 producer.send("orders", "key " + i, "value").join();
                 consumer.poll(Duration.ofMillis(20));
             }
@@ -109,17 +109,17 @@ class MonitoringTest {
     }
 
     @Test
-    void theNodesTellEveryMetricAndNoneForEachPartition() {
+    void allMetricsAreExportedWithoutPartitionLabels() {
         await().atMost(DEADLINE).untilAsserted(() -> {
             String all = cluster.nodes().stream()
                     .map(node -> get(node, "/metrics").body())
                     .collect(Collectors.joining());
-            Set<String> told = Pattern.compile("(?m)^raftlog_(\\w+)\\{")
+            Set<String> exported = Pattern.compile("(?m)^raftlog_(\\w+)\\{")
                     .matcher(all)
                     .results()
                     .map(match -> match.group(1))
                     .collect(Collectors.toCollection(TreeSet::new));
-            assertThat(told).containsAll(METRICS);
+            assertThat(exported).containsAll(METRICS);
             assertThat(all).doesNotContain("partition=");
         });
     }
@@ -129,22 +129,22 @@ class MonitoringTest {
         await().atMost(DEADLINE).untilAsserted(() -> {
             TestStdio run = TestStdio.create(folder, Map.of(), "");
             int exit = run.run("cluster", "health", "-o", "json", "-b", cluster.bootstrapServers());
-            HttpResponse<String> answer = get(cluster.node(1), "/health/cluster");
+            HttpResponse<String> response = get(cluster.node(1), "/health/cluster");
 
             assertThat(exit).isEqualTo(5);
-            assertThat(answer.statusCode()).isEqualTo(503);
-            assertThat(answer.body()).isEqualTo(run.printed()).contains("the disk of");
+            assertThat(response.statusCode()).isEqualTo(503);
+            assertThat(response.body()).isEqualTo(run.stdout()).contains("the disk of");
         });
     }
 
     @Test
-    void aNodeThatServesIsReadyAlsoIfTheClusterIsNotWell() {
+    void aNodeIsReadyEvenIfTheClusterIsUnhealthy() {
         assertThat(get(cluster.node(3), "/health/live").statusCode()).isEqualTo(200);
         assertThat(get(cluster.node(3), "/health/ready").statusCode()).isEqualTo(200);
     }
 
     @Test
-    void prometheusFindsSomethingForEachGraphAndEachAlert() throws Exception {
+    void everyPanelAndAlertHasDataInPrometheus() throws Exception {
         try (Prometheus prometheus = Prometheus.scraping(folder.resolve("prometheus"), targets(), alerts())) {
             for (JsonNode panel :
                     new ObjectMapper().readTree(generated("dashboard")).get("panels")) {
@@ -156,7 +156,7 @@ class MonitoringTest {
             }
             for (JsonNode rule :
                     new ObjectMapper(new YAMLFactory()).readTree(alerts()).at("/groups/0/rules")) {
-                // A condition that does not hold has no answer. With "bool" it is 0, if there is something to compare.
+                // A false condition has an empty result. With "bool" it is 0, if there is something to compare.
                 prometheus.awaitNumber(rule.get("expr").asText().replaceAll(" (==|<|>) ", " $1 bool "));
             }
             prometheus.awaitNumber(
@@ -183,7 +183,7 @@ class MonitoringTest {
 
     private static List<String> targets() {
         return cluster.nodes().stream()
-                .map(node -> node.httpAddress().orElseThrow().toString())
+                .map(node -> node.httpAddress().toString())
                 .toList();
     }
 
@@ -194,10 +194,10 @@ class MonitoringTest {
     private static String generated(String what) {
         TestStdio run = TestStdio.create();
         assertThat(run.run("generate", what)).isZero();
-        return run.printed();
+        return run.stdout();
     }
 
     private static HttpResponse<String> get(LocalCluster.NodeReport node, String path) {
-        return Prometheus.get(HTTP, "http://" + node.httpAddress().orElseThrow() + path);
+        return Prometheus.get(HTTP, "http://" + node.httpAddress() + path);
     }
 }

@@ -37,7 +37,7 @@ final class Prometheus implements AutoCloseable {
         this.port = port;
     }
 
-    /** The programs; skips the test where they cannot be had. */
+    /** The folder with the binaries. Skips the test if they cannot be downloaded. */
     static Path programs() {
         try {
             run("../../.ci/prometheus", PROGRAMS.toString());
@@ -81,11 +81,11 @@ final class Prometheus implements AutoCloseable {
     }
 
     private List<String> values(String expression) throws IOException {
-        String answer = get(
+        String response = get(
                         http,
                         "http://127.0.0.1:" + port + "/api/v1/query?query=" + URLEncoder.encode(expression, UTF_8))
                 .body();
-        JsonNode result = new ObjectMapper().readTree(answer).at("/data/result");
+        JsonNode result = new ObjectMapper().readTree(response).at("/data/result");
         return result.findValues("value").stream()
                 .map(value -> value.get(1).asText())
                 .toList();

@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** A command's surroundings in a test: nothing is a terminal, the environment is empty, what is printed is kept. */
+/** Runs commands in this JVM and captures their output. No stream is a terminal. */
 record TestStdio(Stdio stdio, ByteArrayOutputStream out, ByteArrayOutputStream err) {
     static TestStdio create() {
         return create(Path.of("/nonexistent"), Map.of(), "");
@@ -32,7 +32,7 @@ record TestStdio(Stdio stdio, ByteArrayOutputStream out, ByteArrayOutputStream e
         return new TestStdio(stdio, out, err);
     }
 
-    /** The same where each write to standard output fails with this. */
+    /** A copy whose standard output fails every write with this message. */
     Stdio writingTo(String failure) {
         return stdio.withOut(new Stdout(new OutputStream() {
             @Override
@@ -46,11 +46,11 @@ record TestStdio(Stdio stdio, ByteArrayOutputStream out, ByteArrayOutputStream e
         return Main.run(stdio, arguments);
     }
 
-    String printed() {
+    String stdout() {
         return out.toString(UTF_8);
     }
 
-    String said() {
+    String stderr() {
         return err.toString(UTF_8);
     }
 }

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What an operator sees of transactions that nobody ends, and does about them. */
+/** Listing, describing and aborting hanging transactions. */
 class TransactionCommandsTest {
     private static final int FIRST_PORT = 22_121;
     private static final Duration DEADLINE = Duration.ofSeconds(60);
@@ -93,7 +93,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void aTransactionOfAMemberSaysWhereThatRuns() {
+    void aMembersTransactionShowsItsClient() {
         Topic topic = create("meals");
         ManagedChannel node = Grpc.newChannelBuilder(cluster.bootstrapServers(), InsecureChannelCredentials.create())
                 .build();
@@ -132,18 +132,18 @@ class TransactionCommandsTest {
         }
     }
 
-    @Slow("measures commits alone for ten seconds")
+    @Slow("measures the baseline commit latency for ten seconds")
     @Test
-    void theBenchmarkCommitsAsManyTransactionsAsItSays() {
+    void theBenchmarkCommitsTheReportedNumberOfTransactions() {
         TestStdio bench = TestStdio.create(folder, Map.of(), "");
         assertThat(bench.run("bench", "transactions", "-b", cluster.kafkaServers(), "--producers", "2", "-n", "30"))
-                .as(bench.said())
+                .as(bench.stderr())
                 .isZero();
 
-        assertThat(bench.printed())
+        assertThat(bench.stdout())
                 .containsPattern("30 committed · \\d+ transactions/s · p50 ")
                 .containsPattern("commits of another group · alone p50 .*\n  beside the transactions · p50 ");
-        // Three records in each, and three transactions to warm up. A commit is answered before its markers.
+        // Three records in each, and three transactions to warm up. A commit returns before its markers are written.
         await().atMost(DEADLINE)
                 .untilAsserted(() -> assertThat(
                                 print("consume", "bench-6", "-e", "-o", "jsonl").lines())
@@ -163,8 +163,8 @@ class TransactionCommandsTest {
 
     private static String print(String... arguments) {
         TestStdio run = TestStdio.create(folder, Map.of(), "");
-        assertThat(run.run(onCluster(arguments))).as(run.said()).isZero();
-        return run.printed();
+        assertThat(run.run(onCluster(arguments))).as(run.stderr()).isZero();
+        return run.stdout();
     }
 
     private static String[] onCluster(String... arguments) {

@@ -44,7 +44,7 @@ class HostileLinesProperties {
     }
 
     @Provide
-    Arbitrary<byte[]> packed() throws IOException {
+    Arbitrary<byte[]> gzipped() throws IOException {
         var bytes = new ByteArrayOutputStream();
         try (var gzip = new GZIPOutputStream(bytes)) {
             gzip.write("one\ntwo\nthree\n".repeat(50).getBytes(UTF_8));

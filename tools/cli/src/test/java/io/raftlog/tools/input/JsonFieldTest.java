@@ -18,13 +18,13 @@ class JsonFieldTest {
     }
 
     @Test
-    void whatIsMissingOrNullIsEmpty() {
+    void aMissingOrNullFieldIsEmpty() {
         assertThat(text("{\"other\":[1,{\"key\":2}]}")).isEmpty();
         assertThat(text("{\"key\":null}")).isEmpty();
     }
 
     @Test
-    void whatIsNoObjectOrNoScalarIsRefused() {
+    void nonObjectsAndNonScalarFieldsAreRefused() {
         assertThatThrownBy(() -> text("[1]")).hasMessage("is not a JSON object");
         assertThatThrownBy(() -> text("nonsense")).hasMessageStartingWith("is not JSON");
         assertThatThrownBy(() -> text("{\"key\":[1]}")).hasMessageContaining("object or array");

@@ -16,7 +16,7 @@ import net.jqwik.api.constraints.Size;
 
 class LinesProperties {
     @Property(tries = 200)
-    void joiningTheLinesGivesTheBytesBackPackedOrNot(@ForAll List<@Size(max = 300) byte[]> parts, @ForAll boolean gzip)
+    void linesRoundTripWithAndWithoutGzip(@ForAll List<@Size(max = 300) byte[]> parts, @ForAll boolean gzip)
             throws IOException {
         List<byte[]> lines =
                 parts.stream().map(LinesProperties::withoutLineFeed).toList();
@@ -26,7 +26,7 @@ class LinesProperties {
             bytes.write('\n');
         }
 
-        List<byte[]> read = readAll(gzip ? packed(bytes.toByteArray()) : unlikeGzip(bytes.toByteArray()));
+        List<byte[]> read = readAll(gzip ? gzipped(bytes.toByteArray()) : unlikeGzip(bytes.toByteArray()));
 
         assertThat(read).hasSameSizeAs(lines);
         for (int i = 0; i < lines.size(); i++) {
@@ -76,11 +76,11 @@ class LinesProperties {
         return copy;
     }
 
-    private static byte[] packed(byte[] bytes) throws IOException {
-        ByteArrayOutputStream packed = new ByteArrayOutputStream();
-        try (GZIPOutputStream gzip = new GZIPOutputStream(packed)) {
+    private static byte[] gzipped(byte[] bytes) throws IOException {
+        ByteArrayOutputStream gzipped = new ByteArrayOutputStream();
+        try (GZIPOutputStream gzip = new GZIPOutputStream(gzipped)) {
             gzip.write(bytes);
         }
-        return packed.toByteArray();
+        return gzipped.toByteArray();
     }
 }

@@ -14,13 +14,13 @@ tests:
   - {eval_time: 3m, alertname: RaftlogNodeDown}
   - eval_time: 4m
     alertname: RaftlogNodeDown
-    exp_alerts: [{exp_labels: {severity: critical, instance: n1, job: raftlog}, exp_annotations: {summary: "n1 does not answer", run: "raftlog cluster health"}}]
+    exp_alerts: [{exp_labels: {severity: critical, instance: n1, job: raftlog}, exp_annotations: {summary: "n1 is unreachable", run: "raftlog cluster health"}}]
   # A failover that one scrape sees.
   - {eval_time: 2m30s, alertname: RaftlogPartitionsWithoutLeader}
   - {eval_time: 2m30s, alertname: RaftlogMetadataWithoutLeader}
   - eval_time: 8m
     alertname: RaftlogReplicasMissing
-    exp_alerts: [{exp_labels: {severity: warning, cluster: prod}, exp_annotations: {summary: "3 partitions survive one node less than they should", run: "raftlog cluster health"}}]
+    exp_alerts: [{exp_labels: {severity: warning, cluster: prod}, exp_annotations: {summary: "3 partitions are under-replicated", run: "raftlog cluster health"}}]
   - {eval_time: 10m, alertname: RaftlogGroupFallsBehind}
   - eval_time: 20m
     alertname: RaftlogGroupFallsBehind

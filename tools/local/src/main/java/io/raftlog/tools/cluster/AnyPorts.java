@@ -9,11 +9,11 @@ import java.util.function.IntSupplier;
  * with other ports.
  */
 public final class AnyPorts {
-    private static final int ATTEMPTS = 3;
-    /** Below the system's range for outgoing connections, above the ports that users choose. */
-    private static final int LOWEST = 24_000;
+    private static final int MAX_ATTEMPTS = 3;
+    /** Below the ephemeral port range, and above the ports that users usually choose. */
+    private static final int MIN_PORT = 24_000;
 
-    private static final int HIGHEST = 31_000;
+    private static final int MAX_PORT = 31_000;
 
     private AnyPorts() {}
 
@@ -26,7 +26,7 @@ public final class AnyPorts {
     /** Returns what was started. Throws the first failure that is not a port conflict, or that of the last attempt. */
     public static <T> T start(Start<T> start) throws IOException {
         // Random, so that clusters started at the same time rarely try the same ports.
-        return start(() -> ThreadLocalRandom.current().nextInt(LOWEST, HIGHEST), start);
+        return start(() -> ThreadLocalRandom.current().nextInt(MIN_PORT, MAX_PORT), start);
     }
 
     static <T> T start(IntSupplier firstPorts, Start<T> start) throws IOException {
@@ -34,7 +34,7 @@ public final class AnyPorts {
             try {
                 return start.from(firstPorts.getAsInt());
             } catch (LocalClusterException e) {
-                if (attempt == ATTEMPTS || !e.isAboutPorts()) {
+                if (attempt == MAX_ATTEMPTS || !e.isAboutPorts()) {
                     throw e;
                 }
             }

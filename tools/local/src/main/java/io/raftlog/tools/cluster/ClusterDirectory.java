@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterDirectory {
     private static final String STATE_FILE = "cluster.json";
-    /** A node takes a few hundred bytes. */
-    private static final int MOST_STATE_BYTES = 1 << 20;
+    /** The entry of a node takes a few hundred bytes. */
+    private static final int MAX_STATE_BYTES = 1 << 20;
 
     private static final String LOCK_FILE = "cluster.lock";
     private static final ObjectMapper JSON = JsonMapper.builder()
@@ -71,30 +71,30 @@ final class ClusterDirectory {
     Optional<ClusterState> read() {
         Path file = root.resolve(STATE_FILE);
         try (InputStream in = Files.newInputStream(file)) {
-            byte[] bytes = in.readNBytes(MOST_STATE_BYTES + 1);
-            if (bytes.length > MOST_STATE_BYTES) {
-                throw noState(file, "it is longer than " + MOST_STATE_BYTES + " bytes");
+            byte[] bytes = in.readNBytes(MAX_STATE_BYTES + 1);
+            if (bytes.length > MAX_STATE_BYTES) {
+                throw invalidState(file, "it is longer than " + MAX_STATE_BYTES + " bytes");
             }
             ClusterState state = JSON.readValue(bytes, ClusterState.class);
             if (state == null) {
-                throw noState(file, "it says null");
+                throw invalidState(file, "it contains null");
             }
             if (state.format() != ClusterState.FORMAT) {
                 throw new LocalClusterException(
                         ErrorCode.WRONG_DATA_DIRECTORY,
                         file + " has format " + state.format() + "; this version reads format " + ClusterState.FORMAT,
-                        "use the raftlog that made it, or another directory: --data DIR");
+                        "use the version of raftlog that created it, or another directory: --data DIR");
             }
             return Optional.of(state);
         } catch (NoSuchFileException e) {
             return Optional.empty();
         } catch (JsonProcessingException e) {
             JsonLocation at = e.getLocation();
-            throw noState(
+            throw invalidState(
                     file,
                     (at == null || at.getLineNr() < 0 ? "" : "line " + at.getLineNr() + ": ") + e.getOriginalMessage());
         } catch (CharConversionException e) {
-            throw noState(file, String.valueOf(e.getMessage()));
+            throw invalidState(file, String.valueOf(e.getMessage()));
         } catch (IOException e) {
             throw new UncheckedIOException("cannot read " + file, e);
         }
@@ -103,7 +103,7 @@ final class ClusterDirectory {
     /** Throws if there is no cluster here. */
     ClusterState state() {
         return read().orElseThrow(() -> new LocalClusterException(
-                ErrorCode.NOT_FOUND, "there is no local cluster in " + root, "make one:  raftlog local start"));
+                ErrorCode.NOT_FOUND, "there is no local cluster in " + root, "create one:  raftlog local start"));
     }
 
     /** Throws if the cluster has no such node. */
@@ -116,10 +116,10 @@ final class ClusterDirectory {
                                 + state.nodes().size()));
     }
 
-    private static LocalClusterException noState(Path file, String why) {
+    private static LocalClusterException invalidState(Path file, String reason) {
         return new LocalClusterException(
                 ErrorCode.WRONG_DATA_DIRECTORY,
-                file + " is not a state file of a local cluster: " + why,
+                file + " is not a state file of a local cluster: " + reason,
                 "use another directory: --data DIR");
     }
 
@@ -137,11 +137,11 @@ final class ClusterDirectory {
     }
 
     /** Creates the directory if it does not exist. */
-    void make() {
+    void create() {
         try {
             Files.createDirectories(root);
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot make " + root, e);
+            throw new UncheckedIOException("cannot create " + root, e);
         }
     }
 
@@ -169,7 +169,7 @@ final class ClusterDirectory {
             }
             return Optional.of(new Lock(channel));
         } catch (NoSuchFileException e) {
-            // Not created again: another process has deleted it, perhaps just now.
+            // Another process has deleted the directory. It must not be created again.
             throw new LocalClusterException(ErrorCode.NOT_FOUND, "there is no local cluster in " + root);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot lock " + root, e);
@@ -191,7 +191,7 @@ final class ClusterDirectory {
                 FileTree.delete(node(node.id()));
             }
             Files.deleteIfExists(root.resolve(LOCK_FILE));
-            // Last: with this file, an interrupted deletion can be repeated.
+            // The state file is deleted last, so that an interrupted deletion can be repeated.
             Files.deleteIfExists(root.resolve(STATE_FILE));
             if (foreignEntries().isEmpty()) {
                 Files.deleteIfExists(root);

@@ -9,23 +9,22 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
 /**
- * Assigns numbers and ports to the nodes of a local cluster. Ports are free at that moment, and increase with the
- * numbers.
+ * Assigns ids and ports to the nodes of a local cluster. Ports are free at that moment, and increase with the ids.
  */
 final class ClusterPlan {
-    static final int MOST_NODES = 5;
+    static final int MAX_NODES = 5;
 
-    private static final int RAFT_PORTS_ABOVE = 100;
-    /** So that those of the usual first port, 9401, begin with Kafka's own, 9092. */
-    private static final int KAFKA_PORTS_BELOW = 309;
-    /** 9480, as in the documentation. */
-    private static final int HTTP_PORTS_ABOVE = 79;
+    private static final int RAFT_PORT_OFFSET = 100;
+    /** Subtracted, so that the default first port, 9401, gives Kafka's default, 9092. */
+    private static final int KAFKA_PORT_OFFSET = 309;
+    /** Gives 9480 for the default first port. */
+    private static final int HTTP_PORT_OFFSET = 79;
 
     private ClusterPlan() {}
 
     static ClusterState of(LocalCluster.Layout layout) {
         List<Integer> ports = FreePorts.find(layout.firstPort(), layout.nodes());
-        int raftFrom = Math.max(layout.firstPort() + RAFT_PORTS_ABOVE, ports.get(ports.size() - 1) + 1);
+        int raftFrom = Math.max(layout.firstPort() + RAFT_PORT_OFFSET, ports.get(ports.size() - 1) + 1);
         List<Integer> raftPorts = FreePorts.find(raftFrom, layout.nodes());
         List<Integer> kafkaPorts = kafkaPorts(layout.firstPort(), layout.nodes());
         List<Integer> httpPorts = httpPorts(layout.firstPort(), layout.nodes());
@@ -40,11 +39,11 @@ final class ClusterPlan {
     }
 
     private static List<Integer> kafkaPorts(int firstPort, int count) {
-        return FreePorts.find(Math.max(1024, firstPort - KAFKA_PORTS_BELOW), count);
+        return FreePorts.find(Math.max(1024, firstPort - KAFKA_PORT_OFFSET), count);
     }
 
     private static List<Integer> httpPorts(int firstPort, int count) {
-        return FreePorts.find(firstPort + HTTP_PORTS_ABOVE, count);
+        return FreePorts.find(firstPort + HTTP_PORT_OFFSET, count);
     }
 
     /** The same nodes on other ports, all of them free. */
@@ -68,22 +67,22 @@ final class ClusterPlan {
     }
 
     /** The next node to add. */
-    static ClusterState.Member oneMore(ClusterState cluster) {
-        if (cluster.nodes().size() >= MOST_NODES) {
+    static ClusterState.Member nextMember(ClusterState cluster) {
+        if (cluster.nodes().size() >= MAX_NODES) {
             throw new LocalClusterException(
-                    ErrorCode.LIMIT_EXCEEDED, "a local cluster has at most " + MOST_NODES + " nodes");
+                    ErrorCode.LIMIT_EXCEEDED, "a local cluster has at most " + MAX_NODES + " nodes");
         }
-        int port = FreePorts.find(highest(cluster, ClusterState.Member::port) + 1, 1)
-                .get(0);
-        int raftFrom = Math.max(highest(cluster, ClusterState.Member::raftPort), port) + 1;
+        int port =
+                FreePorts.find(max(cluster, ClusterState.Member::port) + 1, 1).get(0);
+        int raftFrom = Math.max(max(cluster, ClusterState.Member::raftPort), port) + 1;
         int raftPort = FreePorts.find(raftFrom, 1).get(0);
-        // Above those of the others, even if a port between them was taken when the cluster was made.
-        int kafkaFrom = highest(cluster, ClusterState.Member::kafkaPort) + 1 + KAFKA_PORTS_BELOW;
+        // Ports stay ordered by node id, even if the other nodes had to skip a port.
+        int kafkaFrom = max(cluster, ClusterState.Member::kafkaPort) + 1 + KAFKA_PORT_OFFSET;
         int kafkaPort = kafkaPorts(Math.max(port, kafkaFrom), 1).get(0);
-        int httpFrom = highest(cluster, ClusterState.Member::httpPort) + 1 - HTTP_PORTS_ABOVE;
+        int httpFrom = max(cluster, ClusterState.Member::httpPort) + 1 - HTTP_PORT_OFFSET;
         int httpPort = httpPorts(Math.max(port, httpFrom), 1).get(0);
         return new ClusterState.Member(
-                highest(cluster, ClusterState.Member::id) + 1,
+                max(cluster, ClusterState.Member::id) + 1,
                 port,
                 raftPort,
                 kafkaPort,
@@ -92,7 +91,7 @@ final class ClusterPlan {
                 NodePlace.LOOPBACK);
     }
 
-    private static int highest(ClusterState cluster, ToIntFunction<ClusterState.Member> number) {
+    private static int max(ClusterState cluster, ToIntFunction<ClusterState.Member> number) {
         return cluster.nodes().stream().mapToInt(number).max().orElse(0);
     }
 }

@@ -27,11 +27,11 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
      * One node.
      *
      * @param process the last process that was started, which may have ended
-     * @param knownRaftPort the Raft port that the other nodes know; it stays that of the first start
+     * @param knownRaftPort the advertised Raft port, which is that of the first start
      * @param joined whether it was added to the cluster later
      * @param config configuration keys of this node only; they override the cluster's
      * @param place where it runs
-     * @param program directory of the raftlog that it runs, if it is not the one that starts it
+     * @param program the distribution that the node runs; empty for the build that starts it
      */
     record Member(
             int id,
@@ -46,9 +46,9 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
             NodePlace place,
             Optional<String> program) {
         Member {
-            // The file may have been edited, and its ports are connected to and its processes signalled.
+            // The file may have been edited by hand, and its ports and pids are acted on.
             if (id < 1) {
-                throw new IllegalArgumentException("node " + id + ": the numbers of nodes begin at 1");
+                throw new IllegalArgumentException("node " + id + ": node ids start at 1");
             }
             requirePort(id, port);
             requirePort(id, raftPort);
@@ -57,18 +57,12 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
                     throw new IllegalArgumentException("node " + id + " has no process " + running.pid());
                 }
             });
-            // Older files do not have these fields.
-            knownRaftPort = knownRaftPort == 0 ? raftPort : knownRaftPort;
+
             requirePort(id, knownRaftPort);
-            if (kafkaPort != 0) {
-                requirePort(id, kafkaPort);
-            }
-            if (httpPort != 0) {
-                requirePort(id, httpPort);
-            }
-            config = config == null ? Map.of() : Map.copyOf(config);
-            place = place == null ? NodePlace.LOOPBACK : place;
-            program = program == null ? Optional.empty() : program;
+            requirePort(id, kafkaPort);
+            requirePort(id, httpPort);
+            config = Map.copyOf(requireNonNull(config, "no config"));
+            requireNonNull(place, "no place");
         }
 
         private static void requirePort(int id, int port) {
@@ -104,17 +98,17 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
             return new NodeAddress(place.host(), knownRaftPort);
         }
 
-        Optional<NodeAddress> kafkaAddress() {
-            return kafkaPort == 0 ? Optional.empty() : Optional.of(new NodeAddress(place.host(), kafkaPort));
+        NodeAddress kafkaAddress() {
+            return new NodeAddress(place.host(), kafkaPort);
         }
 
-        Optional<NodeAddress> httpAddress() {
-            return httpPort == 0 ? Optional.empty() : Optional.of(new NodeAddress(place.host(), httpPort));
+        NodeAddress httpAddress() {
+            return new NodeAddress(place.host(), httpPort);
         }
 
-        /** All on which the node listens. */
+        /** All ports on which the node listens. */
         IntStream ports() {
-            return IntStream.of(port, raftPort, kafkaPort, httpPort).filter(each -> each != 0);
+            return IntStream.of(port, raftPort, kafkaPort, httpPort);
         }
 
         Member withPorts(int other, int otherRaft, int otherKafka, int otherHttp) {
@@ -153,7 +147,7 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
         config = Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(requireNonNull(config, "no config"))));
         nodes = List.copyOf(requireNonNull(nodes, "no nodes"));
         if (nodes.stream().map(Member::id).distinct().count() < nodes.size()) {
-            throw new IllegalArgumentException("two nodes have one number");
+            throw new IllegalArgumentException("duplicate node id");
         }
     }
 
@@ -167,7 +161,7 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
         return new ClusterState(format, clusterId, merged, nodes);
     }
 
-    /** A copy with this node, which replaces the one with the same number. */
+    /** A copy with this node, which replaces the one with the same id. */
     ClusterState with(Member changed) {
         List<Member> all = new ArrayList<>(nodes);
         all.removeIf(node -> node.id() == changed.id());

@@ -10,14 +10,14 @@ import java.util.List;
 
 /** Finds free loopback ports from a first one upwards, so that they are usually the same. */
 final class FreePorts {
-    private static final int HIGHEST = 65_535;
+    private static final int MAX_PORT = 65_535;
 
     private FreePorts() {}
 
-    /** That many ports at or above {@code first}, in increasing order. They are free now, but not reserved. */
+    /** {@code count} ports at or above {@code first}, in increasing order. They are free now, but not reserved. */
     static List<Integer> find(int first, int count) {
         List<Integer> found = new ArrayList<>();
-        for (int port = first; port <= HIGHEST && found.size() < count; port++) {
+        for (int port = first; port <= MAX_PORT && found.size() < count; port++) {
             if (isFree(port)) {
                 found.add(port);
             }
@@ -32,7 +32,7 @@ final class FreePorts {
     /** Whether a server can listen on the port now. */
     static boolean isFree(int port) {
         try (ServerSocket socket = new ServerSocket()) {
-            // Closed connections of a server that has just stopped do not occupy the port.
+            // Connections in TIME_WAIT must not make the port look occupied.
             socket.setReuseAddress(true);
             socket.bind(new InetSocketAddress(InetAddress.getByName(LocalCluster.HOST), port));
             return true;

@@ -24,24 +24,23 @@ public final class LocalCluster implements AutoCloseable {
     public static final String HOST = "127.0.0.1";
 
     /** How long a change in progress may take to fail after its nodes were killed. */
-    private static final Duration OTHERS_WITHIN = Duration.ofSeconds(10);
+    private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(10);
 
-    private static final long LOOK_AGAIN_MS = 20;
+    private static final long POLL_INTERVAL_MS = 20;
 
     /**
      * The properties of a new cluster.
      *
      * @param firstPort where the search for free ports begins
      * @param config configuration keys of all nodes
-     * @param places by node number, for nodes that do not run on the loopback interface
+     * @param places by node id, for nodes that do not run on the loopback interface
      */
     public record Layout(int nodes, int firstPort, Map<String, String> config, Map<Integer, NodePlace> places) {
         public static final Layout DEFAULT = new Layout(3, 9401, Map.of(), Map.of());
 
         public Layout {
-            if (nodes < 1 || nodes > ClusterPlan.MOST_NODES) {
-                throw new IllegalArgumentException(
-                        nodes + " nodes: a local cluster has 1 to " + ClusterPlan.MOST_NODES);
+            if (nodes < 1 || nodes > ClusterPlan.MAX_NODES) {
+                throw new IllegalArgumentException(nodes + " nodes: a local cluster has 1 to " + ClusterPlan.MAX_NODES);
             }
             config = Map.copyOf(config);
             places = Map.copyOf(places);
@@ -74,10 +73,10 @@ public final class LocalCluster implements AutoCloseable {
     /**
      * The current state of a node.
      *
-     * @param pid empty if it does not run
+     * @param pid empty if the node is not running
      * @param raftAddress the address for the other nodes
-     * @param httpAddress for health checks and metrics; empty if it has none
-     * @param data the directory with everything that it stores
+     * @param httpAddress the address for health checks and metrics
+     * @param data the node's data directory
      * @param halted why the node stopped itself, if it did
      */
     public record NodeReport(
@@ -86,7 +85,7 @@ public final class LocalCluster implements AutoCloseable {
             Optional<Long> pid,
             NodeAddress address,
             NodeAddress raftAddress,
-            Optional<NodeAddress> httpAddress,
+            NodeAddress httpAddress,
             Path data,
             Path logFile,
             Optional<HaltNote> halted) {}
@@ -95,7 +94,7 @@ public final class LocalCluster implements AutoCloseable {
     public record NodeReady(int id, long pid, NodeAddress address, Duration after, boolean leadsMetadata) {}
 
     /** How a node was stopped. */
-    public enum NodeEnd {
+    public enum StopOutcome {
         STOPPED,
         /** It did not stop in time and got SIGKILL. */
         KILLED,
@@ -117,7 +116,7 @@ public final class LocalCluster implements AutoCloseable {
      */
     public static LocalCluster create(Path root, Layout layout) {
         ClusterDirectory directory = new ClusterDirectory(root);
-        directory.make();
+        directory.create();
         try (ClusterDirectory.Lock lock = directory.lock()) {
             List<Path> foreign = directory.foreignEntries();
             if (!foreign.isEmpty()) {
@@ -145,27 +144,27 @@ public final class LocalCluster implements AutoCloseable {
         return directory.state().clusterId();
     }
 
-    /** The client addresses of all nodes, running or not, in the order of their numbers. */
+    /** The client addresses of all nodes, running or not, ordered by id. */
     public List<NodeAddress> addresses() {
         return directory.state().nodes().stream()
                 .map(ClusterState.Member::address)
                 .toList();
     }
 
-    /** The addresses in the format that clients take. */
+    /** The client addresses as {@code host:port,host:port}. */
     public String bootstrapServers() {
         return addresses().stream().map(NodeAddress::toString).collect(Collectors.joining(","));
     }
 
-    /** Where Kafka's clients reach the nodes, as they take it; empty if the cluster does not serve them. */
+    /** The value of {@code bootstrap.servers} for Kafka's clients. */
     public String kafkaServers() {
         return directory.state().nodes().stream()
-                .flatMap(node -> node.kafkaAddress().stream())
+                .map(ClusterState.Member::kafkaAddress)
                 .map(NodeAddress::toString)
                 .collect(Collectors.joining(","));
     }
 
-    /** How a client reaches it, and no other cluster that has taken the port of a node meanwhile. */
+    /** A client configuration with the cluster id, so that another cluster on the same ports is refused. */
     public ClientConfig clientConfig() {
         return ClientConfig.of(addresses()).withClusterId(clusterId());
     }
@@ -190,14 +189,14 @@ public final class LocalCluster implements AutoCloseable {
 
     /** Adds configuration keys for all nodes; they take effect at a node's next start. */
     public void configure(Map<String, String> keys) {
-        try (ClusterDirectory.Lock lock = change()) {
+        try (ClusterDirectory.Lock lock = lock()) {
             directory.write(directory.state().withConfig(keys));
         }
     }
 
     /** Sets the configuration keys of one node, replacing earlier ones; they take effect at its next start. */
     public void configure(int id, Map<String, String> keys) {
-        try (ClusterDirectory.Lock lock = change()) {
+        try (ClusterDirectory.Lock lock = lock()) {
             directory.write(directory.state().with(directory.member(id).withConfig(keys)));
         }
     }
@@ -208,7 +207,7 @@ public final class LocalCluster implements AutoCloseable {
      * @param distribution an unpacked distribution; empty for the version that runs this code
      */
     public void run(int id, Optional<Path> distribution) {
-        try (ClusterDirectory.Lock lock = change()) {
+        try (ClusterDirectory.Lock lock = lock()) {
             distribution.ifPresent(NodeClassPath::of);
             directory.write(directory
                     .state()
@@ -224,11 +223,11 @@ public final class LocalCluster implements AutoCloseable {
         return directory.member(id).program().isEmpty();
     }
 
-    /** Chooses other ports, from this one on, if no node runs and another process has taken one of the ports. */
-    public void leaveTakenPorts(int firstPort) {
-        try (ClusterDirectory.Lock lock = change()) {
+    /** Reassigns the ports, from this one on, if no node is running and one of the ports is in use. */
+    public void reassignPortsIfInUse(int firstPort) {
+        try (ClusterDirectory.Lock lock = lock()) {
             if (!isRunning()
-                    && !NodeProcesses.takenPorts(directory.state().nodes()).isEmpty()) {
+                    && !NodeProcesses.portsInUse(directory.state().nodes()).isEmpty()) {
                 directory.write(ClusterPlan.moved(directory.state(), firstPort));
             }
         }
@@ -241,7 +240,7 @@ public final class LocalCluster implements AutoCloseable {
      * @param progress called for each node that becomes ready
      */
     public void start(Duration timeout, Consumer<NodeReady> progress) {
-        try (ClusterDirectory.Lock lock = change()) {
+        try (ClusterDirectory.Lock lock = lock()) {
             List<Integer> stopped = directory.state().nodes().stream()
                     .filter(node -> processes.report(node).state() == NodeState.STOPPED)
                     .map(ClusterState.Member::id)
@@ -255,18 +254,18 @@ public final class LocalCluster implements AutoCloseable {
         start(Duration.ofMinutes(1), ready -> {});
     }
 
-    /** Starts one node and waits until it is ready. Throws if it runs already. */
+    /** Starts one node and waits until it is ready. Throws if it is already running. */
     public void startNode(int id, Duration timeout, Consumer<NodeReady> progress) {
-        try (ClusterDirectory.Lock lock = change()) {
-            requireState(id, NodeState.STOPPED, "runs already");
+        try (ClusterDirectory.Lock lock = lock()) {
+            requireState(id, NodeState.STOPPED, "is already running");
             processes.start(List.of(id), timeout, progress, this::requireNotEnded);
         }
     }
 
-    /** Adds a node to the cluster, starts it and waits until it is ready. Returns its number. */
+    /** Adds a node to the cluster, starts it and waits until it is ready. Returns its id. */
     public int add(Duration timeout, Consumer<NodeReady> progress) {
-        try (ClusterDirectory.Lock lock = change()) {
-            ClusterState.Member joining = ClusterPlan.oneMore(directory.state());
+        try (ClusterDirectory.Lock lock = lock()) {
+            ClusterState.Member joining = ClusterPlan.nextMember(directory.state());
             directory.write(directory.state().with(joining));
             processes.start(List.of(joining.id()), timeout, progress, this::requireNotEnded);
             return joining.id();
@@ -275,13 +274,13 @@ public final class LocalCluster implements AutoCloseable {
 
     /** Stops one node gracefully if it runs, then starts it and waits until it is ready. */
     public void restart(int id, Duration timeout, Consumer<NodeReady> progress) {
-        try (ClusterDirectory.Lock lock = change()) {
+        try (ClusterDirectory.Lock lock = lock()) {
             processes.stop(List.of(directory.member(id)));
             processes.start(List.of(id), timeout, progress, this::requireNotEnded);
         }
     }
 
-    /** {@code kill -9}: the process has ended when this returns. Throws if it does not run. */
+    /** {@code kill -9}: the process has ended when this returns. Throws if it is not running. */
     public void kill(int id) {
         processes.kill(id);
     }
@@ -306,8 +305,8 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     /** Stops all nodes gracefully, at the same time. Kills those that do not stop in time. */
-    public List<NodeEnd> stop() {
-        try (ClusterDirectory.Lock lock = change()) {
+    public List<StopOutcome> stop() {
+        try (ClusterDirectory.Lock lock = lock()) {
             return processes.stop(directory.state().nodes());
         }
     }
@@ -317,14 +316,14 @@ public final class LocalCluster implements AutoCloseable {
      * process, fails, too, and is waited for. The data remains.
      */
     public void end() {
-        try (ClusterDirectory.Lock lock = lastChange()) {
+        try (ClusterDirectory.Lock lock = lockForShutdown()) {
             processes.killAll();
         }
     }
 
     /** Like {@link #end}; then deletes the cluster's files, and nothing else. */
     public void destroy() {
-        try (ClusterDirectory.Lock lock = lastChange()) {
+        try (ClusterDirectory.Lock lock = lockForShutdown()) {
             processes.killAll();
             directory.delete(directory.state());
         }
@@ -343,7 +342,7 @@ public final class LocalCluster implements AutoCloseable {
         return LogTail.of(processes.report(directory.member(id)).logFile(), lines);
     }
 
-    private ClusterDirectory.Lock change() {
+    private ClusterDirectory.Lock lock() {
         ClusterDirectory.Lock lock = directory.lock();
         if (ended) {
             lock.close();
@@ -353,34 +352,35 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     /**
-     * Gets the lock. Another process that holds it may be waiting for nodes, so these are killed meanwhile, including
-     * any that it starts.
+     * Acquires the lock. A process that holds it may be waiting for nodes to start. Killing them makes that process
+     * fail and release the lock.
      */
-    private ClusterDirectory.Lock lastChange() {
+    private ClusterDirectory.Lock lockForShutdown() {
         ended = true;
-        long until = System.nanoTime() + OTHERS_WITHIN.toNanos();
+        long deadline = System.nanoTime() + LOCK_TIMEOUT.toNanos();
         while (true) {
             processes.killAll();
             Optional<ClusterDirectory.Lock> lock = directory.tryLock();
             if (lock.isPresent()) {
                 return lock.get();
             }
-            if (System.nanoTime() - until > 0) {
+            if (System.nanoTime() - deadline > 0) {
                 return directory.lock();
             }
-            PollInterval.millis(LOOK_AGAIN_MS);
+            NodeSignals.sleep(POLL_INTERVAL_MS);
         }
     }
 
     private void requireNotEnded() {
         if (ended) {
-            throw new LocalClusterException(ErrorCode.CLOSED, "the local cluster in " + directory.root() + " is ended");
+            throw new LocalClusterException(
+                    ErrorCode.CLOSED, "the local cluster in " + directory.root() + " is shut down");
         }
     }
 
-    private void requireState(int id, NodeState wanted, String otherwise) {
-        if (processes.report(directory.member(id)).state() != wanted) {
-            throw new LocalClusterException(ErrorCode.INVALID_REQUEST, "node " + id + " " + otherwise);
+    private void requireState(int id, NodeState expected, String problem) {
+        if (processes.report(directory.member(id)).state() != expected) {
+            throw new LocalClusterException(ErrorCode.INVALID_REQUEST, "node " + id + " " + problem);
         }
     }
 }

@@ -24,7 +24,7 @@ public final class LocalClusterException extends RuntimeException {
         return advice;
     }
 
-    /** Whether another process has taken a port: with other ports it may succeed. */
+    /** Whether a port was in use, so that a retry with other ports may succeed. */
     public boolean isAboutPorts() {
         return code == ErrorCode.ADDRESS_IN_USE
                 || advice.stream().anyMatch(line -> line.contains(ErrorCode.ADDRESS_IN_USE.label()));

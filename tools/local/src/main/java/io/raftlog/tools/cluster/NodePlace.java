@@ -16,7 +16,7 @@ public record NodePlace(String host, Optional<String> networkNamespace) {
     public static final NodePlace LOOPBACK = new NodePlace(LocalCluster.HOST, Optional.empty());
 
     public NodePlace {
-        // The file may have been edited, and this becomes part of a command.
+        // The state file may have been edited, and the namespace becomes part of a command line.
         if (host == null
                 || host.isBlank()
                 || !networkNamespace.map(NodePlace::isName).orElse(true)) {

@@ -16,15 +16,15 @@ import java.util.Properties;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Starts node processes that continue to run when this process ends. */
+/** Configures and starts node processes, which outlive this process. */
 final class NodeProcess {
     private static final String JVM_OPTIONS = "local-jvm.options";
 
-    /** In a distribution; the launcher makes it. */
+    /** The class archive that the launcher dumps into a distribution. */
     private static final String CLASS_ARCHIVE = "server.jsa";
 
-    /** From this version on, Java warns of native libraries that are not allowed on the command line. */
-    private static final int NATIVE_ACCESS_ASKED_SINCE = 24;
+    /** From this version on, Java warns about native libraries without {@code --enable-native-access}. */
+    private static final int NATIVE_ACCESS_WARNING_SINCE = 24;
 
     private NodeProcess() {}
 
@@ -37,15 +37,10 @@ final class NodeProcess {
             config.setProperty("peer.routes", routes);
             config.setProperty("raft.advertised", node.knownRaftAddress().toString());
         }
-        // Another version may not know these keys, nor http.listen below.
-        node.kafkaAddress().filter(address -> node.program().isEmpty()).ifPresent(address -> {
-            config.setProperty("kafka.listen", address.toString());
-            // As quick starts of Kafka's clients expect it on a laptop.
-            config.setProperty("auto.create.topics.enable", "true");
-        });
-        node.httpAddress()
-                .filter(address -> node.program().isEmpty())
-                .ifPresent(address -> config.setProperty("http.listen", address.toString()));
+        config.setProperty("kafka.listen", node.kafkaAddress().toString());
+        config.setProperty("http.listen", node.httpAddress().toString());
+        // The quick starts of Kafka's clients rely on this.
+        config.setProperty("auto.create.topics.enable", "true");
         cluster.config().forEach(config::setProperty);
         node.config().forEach(config::setProperty);
         config.setProperty("cluster.id", cluster.clusterId());
@@ -58,11 +53,11 @@ final class NodeProcess {
             Files.createDirectories(directory.logs(node.id()));
             Path file = directory.node(node.id()).resolve("jvm.options");
             Files.write(file, Objects.requireNonNull(options, JVM_OPTIONS).readAllBytes());
-            Optional<Path> more = node.program()
+            Optional<Path> extraOptions = node.program()
                     .map(program -> Path.of(program, "conf", JVM_OPTIONS))
                     .filter(Files::exists);
-            if (more.isPresent()) {
-                Files.write(file, Files.readAllBytes(more.get()), StandardOpenOption.APPEND);
+            if (extraOptions.isPresent()) {
+                Files.write(file, Files.readAllBytes(extraOptions.get()), StandardOpenOption.APPEND);
             }
             writeProperties(directory.node(node.id()).resolve("node.properties"), config);
         } catch (IOException e) {
@@ -71,7 +66,7 @@ final class NodeProcess {
     }
 
     /**
-     * Starts the process. It continues to run when this process ends, and a Ctrl-C in this terminal does not reach it.
+     * Starts the process in a session of its own, so that a Ctrl-C in this terminal does not reach it.
      */
     static ProcessIdentity start(ClusterDirectory directory, ClusterState.Member node) {
         Path folder = directory.node(node.id());
@@ -80,7 +75,7 @@ final class NodeProcess {
         command.addAll(node.place().launcher());
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.add("@" + folder.resolve("jvm.options"));
-        if (Runtime.version().feature() >= NATIVE_ACCESS_ASKED_SINCE) {
+        if (Runtime.version().feature() >= NATIVE_ACCESS_WARNING_SINCE) {
             command.add("--enable-native-access=ALL-UNNAMED");
         }
         command.add("-Draftlog.log.dir=" + directory.logs(node.id()));
@@ -93,11 +88,11 @@ final class NodeProcess {
         command.add(NodeClassPath.MAIN_CLASS);
         command.addAll(List.of(
                 "server", "start", "--config", folder.resolve("node.properties").toString()));
-        File printed = directory.logs(node.id()).resolve("stdout.log").toFile();
+        File stdout = directory.logs(node.id()).resolve("stdout.log").toFile();
         ProcessBuilder builder = new ProcessBuilder(command)
                 .directory(folder.toFile())
                 .redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")))
-                .redirectOutput(printed)
+                .redirectOutput(stdout)
                 .redirectErrorStream(true);
         // The node is configured only by its file.
         builder.environment().keySet().removeIf(name -> name.startsWith("RAFTLOG_"));
@@ -107,8 +102,8 @@ final class NodeProcess {
             return ProcessIdentity.of(process.pid())
                     .orElseThrow(() -> new LocalClusterException(
                             ErrorCode.INTERNAL,
-                            "node " + node.id() + " ended at once: "
-                                    + String.join(" ", LogTail.of(printed.toPath(), 3))));
+                            "node " + node.id() + " exited immediately: "
+                                    + String.join(" ", LogTail.of(stdout.toPath(), 3))));
         } catch (IOException e) {
             throw new UncheckedIOException("cannot start node " + node.id(), e);
         }

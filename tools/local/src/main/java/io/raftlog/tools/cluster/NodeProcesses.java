@@ -3,10 +3,10 @@ package io.raftlog.tools.cluster;
 import io.raftlog.broker.halt.HaltNote;
 import io.raftlog.broker.halt.HaltNotes;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.tools.cluster.LocalCluster.NodeEnd;
 import io.raftlog.tools.cluster.LocalCluster.NodeReady;
 import io.raftlog.tools.cluster.LocalCluster.NodeReport;
 import io.raftlog.tools.cluster.LocalCluster.NodeState;
+import io.raftlog.tools.cluster.LocalCluster.StopOutcome;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,20 +23,20 @@ import java.util.stream.Collectors;
  */
 record NodeProcesses(ClusterDirectory directory) {
     private static final NodeSignals SIGNALS = new NodeSignals(Duration.ofSeconds(30));
-    /** The distance from occupied ports to those that are proposed instead. */
-    private static final int ELSEWHERE = 100;
+    /** Added to the highest port in use, for the suggested {@code --first-port}. */
+    private static final int SUGGESTED_PORT_OFFSET = 100;
 
     /**
      * Starts these nodes and waits until all are ready. If that fails, those started here are stopped again.
      *
-     * @param requireAllowed called before each start; throws if there must be no more
+     * @param checkCancelled called before each start; throws to cancel the remaining starts
      */
-    void start(List<Integer> ids, Duration timeout, Consumer<NodeReady> progress, Runnable requireAllowed) {
+    void start(List<Integer> ids, Duration timeout, Consumer<NodeReady> progress, Runnable checkCancelled) {
         requireFreePorts(ids.stream().map(directory::member).toList());
         List<ClusterState.Member> started = new ArrayList<>();
         try {
             for (int id : ids) {
-                requireAllowed.run();
+                checkCancelled.run();
                 NodeProcess.configure(directory, directory.state(), directory.member(id));
                 ClusterState.Member node = directory
                         .member(id)
@@ -45,7 +45,7 @@ record NodeProcesses(ClusterDirectory directory) {
                 started.add(node);
                 directory.write(directory.state().with(node));
             }
-            new NodeStartWait(directory, directory.state().clusterId(), started).await(timeout, progress);
+            new ReadinessWaiter(directory, directory.state().clusterId(), started).await(timeout, progress);
         } catch (RuntimeException e) {
             stop(started);
             throw e;
@@ -53,7 +53,7 @@ record NodeProcesses(ClusterDirectory directory) {
     }
 
     /** Stops these nodes gracefully, at the same time. Kills those that do not stop in time. */
-    List<NodeEnd> stop(List<ClusterState.Member> nodes) {
+    List<StopOutcome> stop(List<ClusterState.Member> nodes) {
         return SIGNALS.stop(nodes.stream().map(ClusterState.Member::process).toList());
     }
 
@@ -82,11 +82,13 @@ record NodeProcesses(ClusterDirectory directory) {
                 .process()
                 .filter(ProcessIdentity::isAlive)
                 .orElseThrow(() -> new LocalClusterException(
-                        ErrorCode.NOT_FOUND, "node " + id + " does not run", "start it:  raftlog local restart " + id));
+                        ErrorCode.NOT_FOUND,
+                        "node " + id + " is not running",
+                        "start it:  raftlog local restart " + id));
     }
 
     private static void requireFreePorts(List<ClusterState.Member> nodes) {
-        List<Integer> taken = takenPorts(nodes);
+        List<Integer> taken = portsInUse(nodes);
         if (!taken.isEmpty()) {
             throw new LocalClusterException(
                     ErrorCode.ADDRESS_IN_USE,
@@ -94,12 +96,12 @@ record NodeProcesses(ClusterDirectory directory) {
                             + taken.stream().map(String::valueOf).collect(Collectors.joining(", ")),
                     "end them, or start the cluster on other ports, with its data:",
                     "  raftlog local stop",
-                    "  raftlog local start --first-port " + (Collections.max(taken) + ELSEWHERE));
+                    "  raftlog local start --first-port " + (Collections.max(taken) + SUGGESTED_PORT_OFFSET));
         }
     }
 
     /** The ports of these stopped nodes that other processes use. */
-    static List<Integer> takenPorts(List<ClusterState.Member> nodes) {
+    static List<Integer> portsInUse(List<ClusterState.Member> nodes) {
         return nodes.stream()
                 // In a network namespace of its own, no other process can take its port.
                 .filter(node -> node.place().networkNamespace().isEmpty())

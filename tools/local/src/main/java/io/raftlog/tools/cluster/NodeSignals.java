@@ -1,7 +1,7 @@
 package io.raftlog.tools.cluster;
 
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.tools.cluster.LocalCluster.NodeEnd;
+import io.raftlog.tools.cluster.LocalCluster.StopOutcome;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -13,31 +13,33 @@ import java.util.function.BooleanSupplier;
 /**
  * Stops, pauses and resumes node processes, and waits until that has happened.
  *
- * @param stopWithin how long a process may take to stop gracefully
+ * @param stopTimeout how long a process may take to stop gracefully
  */
-record NodeSignals(Duration stopWithin) {
-    private static final Duration KILL_WITHIN = Duration.ofSeconds(10);
-    /** A thread that waits for the disk stops only afterwards. */
-    private static final Duration PAUSE_WITHIN = Duration.ofSeconds(10);
+record NodeSignals(Duration stopTimeout) {
+    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
+    /** A thread in uninterruptible I/O stops only when the I/O is done. */
+    private static final Duration PAUSE_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final long POLL_INTERVAL_MS = 20;
 
     /** {@code SIGKILL}: the process has ended when this returns. */
     void kill(int nodeId, ProcessIdentity process) {
         if (!tryKill(process)) {
-            throw failure(nodeId, process, "is still there after SIGKILL");
+            throw failure(nodeId, process, "is still alive after SIGKILL");
         }
     }
 
     /** Whether the process has ended after {@code SIGKILL}. */
     boolean tryKill(ProcessIdentity process) {
         send("KILL", process);
-        return await(() -> !process.isAlive(), KILL_WITHIN);
+        return await(() -> !process.isAlive(), KILL_TIMEOUT);
     }
 
     /** {@code SIGSTOP}: no thread of the process runs when this returns. */
     void pause(int nodeId, ProcessIdentity process) {
         send("STOP", process);
-        if (!await(process::standsStill, PAUSE_WITHIN)) {
-            throw failure(nodeId, process, "still moves after SIGSTOP");
+        if (!await(process::isFullyPaused, PAUSE_TIMEOUT)) {
+            throw failure(nodeId, process, "is still running after SIGSTOP");
         }
     }
 
@@ -47,7 +49,7 @@ record NodeSignals(Duration stopWithin) {
     }
 
     /** Stops all of these processes gracefully, at the same time. Kills those that do not stop in time. */
-    List<NodeEnd> stop(List<Optional<ProcessIdentity>> processes) {
+    List<StopOutcome> stop(List<Optional<ProcessIdentity>> processes) {
         List<Optional<ProcessIdentity>> running = processes.stream()
                 .map(process -> process.filter(ProcessIdentity::isAlive))
                 .toList();
@@ -57,31 +59,32 @@ record NodeSignals(Duration stopWithin) {
             send("TERM", alive);
         }));
         return running.stream()
-                .map(process -> process.map(this::awaitEnd).orElse(NodeEnd.NOT_RUNNING))
+                .map(process -> process.map(this::awaitExit).orElse(StopOutcome.NOT_RUNNING))
                 .toList();
     }
 
-    private NodeEnd awaitEnd(ProcessIdentity process) {
-        if (await(() -> !process.isAlive(), stopWithin)) {
-            return NodeEnd.STOPPED;
+    private StopOutcome awaitExit(ProcessIdentity process) {
+        if (await(() -> !process.isAlive(), stopTimeout)) {
+            return StopOutcome.STOPPED;
         }
         tryKill(process);
-        return NodeEnd.KILLED;
+        return StopOutcome.KILLED;
     }
 
-    /** Does nothing if the process has ended, even if its number was reused. */
+    /** Does nothing if the process has ended, even if its pid was reused. */
     private static void send(String signal, ProcessIdentity process) {
         if (!process.isAlive()) {
             return;
         }
         try {
-            Process kill = new ProcessBuilder("kill", "-" + signal, Long.toString(process.pid()))
+            // The shell's builtin, because minimal systems have no kill program.
+            Process kill = new ProcessBuilder("sh", "-c", "kill -s " + signal + " " + process.pid())
                     .redirectErrorStream(true)
                     .start();
-            String printed = new String(kill.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+            String output = new String(kill.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
             if (kill.waitFor() != 0 && process.isAlive()) {
                 throw new LocalClusterException(
-                        ErrorCode.INTERNAL, "cannot signal process " + process.pid() + ": " + printed);
+                        ErrorCode.INTERNAL, "cannot signal process " + process.pid() + ": " + output);
             }
         } catch (IOException e) {
             throw new UncheckedIOException("cannot run kill", e);
@@ -91,15 +94,25 @@ record NodeSignals(Duration stopWithin) {
         }
     }
 
-    private static boolean await(BooleanSupplier condition, Duration within) {
-        long deadline = System.nanoTime() + within.toNanos();
+    private static boolean await(BooleanSupplier condition, Duration timeout) {
+        long deadline = System.nanoTime() + timeout.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() > deadline) {
                 return false;
             }
-            PollInterval.millis(20);
+            sleep(POLL_INTERVAL_MS);
         }
         return true;
+    }
+
+    /** Sleeps between two polls of another process. */
+    static void sleep(long millis) {
+        try {
+            Thread.sleep(millis);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new LocalClusterException(ErrorCode.CLOSED, "interrupted while waiting for a node");
+        }
     }
 
     private static LocalClusterException failure(int nodeId, ProcessIdentity process, String what) {

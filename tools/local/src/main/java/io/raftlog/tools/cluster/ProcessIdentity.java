@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Identifies one process for ever, by its number and start time. The system reuses numbers, perhaps after a reboot;
- * with the start time, no other process is ever signalled by mistake.
+ * Identifies a process by its pid and start time. Pids are reused, also after a reboot; the start time keeps another
+ * process from being signalled by mistake.
  *
  * <p>Immutable.
  *
@@ -19,7 +19,7 @@ public record ProcessIdentity(long pid, String startMark) {
     private static final int THREADS_FIELD = 20;
     private static final int START_TIME_FIELD = 22;
 
-    /** The process with this number; empty if there is none, or only a zombie. */
+    /** The process with this pid; empty if there is none, or only a zombie. */
     public static Optional<ProcessIdentity> of(long pid) {
         if (Files.isDirectory(PROC.resolve("self"))) {
             return fromProc(pid);
@@ -47,9 +47,9 @@ public record ProcessIdentity(long pid, String startMark) {
 
     /**
      * Whether all its threads are stopped. They stop one after the other, shortly after the signal was sent. True if
-     * the system does not say.
+     * there is no {@code /proc}.
      */
-    public boolean standsStill() {
+    public boolean isFullyPaused() {
         if (!Files.isDirectory(PROC.resolve("self"))) {
             return true;
         }
@@ -61,7 +61,7 @@ public record ProcessIdentity(long pid, String startMark) {
             }
             return isAlive();
         } catch (IOException e) {
-            // A thread ended during the check, so they still run.
+            // A thread exited during the check, so the process is still running.
             return false;
         }
     }
@@ -84,10 +84,10 @@ public record ProcessIdentity(long pid, String startMark) {
         String[] fields = fieldsAfterName(stat);
         // While other threads are ending, the first one is a zombie already, but files and ports are still in use.
         boolean lastThread = Integer.parseInt(fields[THREADS_FIELD - 3]) <= 1;
-        boolean onlyRemains = fields[0].equals("X") || (fields[0].equals("Z") && lastThread);
+        boolean zombie = fields[0].equals("X") || (fields[0].equals("Z") && lastThread);
         // The array begins with the third field.
         String startTime = fields[START_TIME_FIELD - 3];
-        return onlyRemains ? Optional.empty() : Optional.of(new ProcessIdentity(pid, bootId + ":" + startTime));
+        return zombie ? Optional.empty() : Optional.of(new ProcessIdentity(pid, bootId + ":" + startTime));
     }
 
     private static String[] fieldsAfterName(String stat) {

@@ -10,45 +10,45 @@ import java.nio.channels.SocketChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection through the proxy: the caller's, and another one to the target, opened once both lanes allow it.
+ * One connection through the proxy: the client's socket, and one to the target, opened once both lanes allow it.
  *
- * <p>Confined to the loop.
+ * <p>Confined to the event loop.
  */
 final class Bridge {
     private static final int CHUNK_BYTES = 32 << 10;
 
-    /** Is told what only the relay can handle. */
+    /** Callbacks to the relay. */
     interface Owner {
         /** The target refused the connection. */
         void refused(Bridge bridge);
 
-        /** The target ended its connection. Runs {@code then} once it is known whether the target still listens. */
-        void calleeEnded(Runnable then);
+        /** The target ended its connection. Runs the callback once it is known whether the target still listens. */
+        void serverClosed(Runnable callback);
 
-        void over(Bridge bridge);
+        void closed(Bridge bridge);
     }
 
     private final ProxyLoop loop;
     private final Owner owner;
     private final SocketAddress target;
-    private final Side caller;
-    private final Flow forth;
-    private final Flow back;
+    private final Side client;
+    private final Flow forward;
+    private final Flow reverse;
     private final ByteBuffer scratch = ByteBuffer.allocateDirect(CHUNK_BYTES);
-    private @Nullable Side callee;
+    private @Nullable Side server;
     private boolean connected;
-    private boolean over;
+    private boolean closed;
     private long wakeNanos = Long.MAX_VALUE;
 
-    /** @param forth the lane from the caller to the target */
-    Bridge(ProxyLoop loop, Owner owner, SocketChannel accepted, SocketAddress target, Lane forth, Lane back)
+    /** @param forward the lane from the client to the target */
+    Bridge(ProxyLoop loop, Owner owner, SocketChannel accepted, SocketAddress target, Lane forward, Lane reverse)
             throws IOException {
         this.loop = loop;
         this.owner = owner;
         this.target = target;
-        this.forth = new Flow(forth);
-        this.back = new Flow(back);
-        this.caller = new Side(accepted, SelectionKey.OP_READ);
+        this.forward = new Flow(forward);
+        this.reverse = new Flow(reverse);
+        this.client = new Side(accepted, SelectionKey.OP_READ);
     }
 
     /** One of the two sockets. */
@@ -66,14 +66,14 @@ final class Bridge {
             this.key = loop.register(channel, operations, ready -> Bridge.this.ready());
         }
 
-        /** @param abruptly with a reset, as when a process dies, instead of an end of stream */
-        void close(boolean abruptly) {
+        /** @param reset with a reset, as when a process dies, instead of a FIN */
+        void close(boolean reset) {
             if (dead) {
                 return;
             }
             dead = true;
             try {
-                if (abruptly) {
+                if (reset) {
                     channel.setOption(StandardSocketOptions.SO_LINGER, 0);
                 }
                 channel.close();
@@ -84,40 +84,40 @@ final class Bridge {
         }
     }
 
-    /** Does everything that is possible now with both sockets and both flows. Called whenever anything has changed. */
+    /** Connects, reads and writes as far as possible without blocking. Called on every event. */
     void ready() {
-        if (over) {
+        if (closed) {
             return;
         }
         connect();
-        if (over) {
+        if (closed) {
             return;
         }
         if (connected) {
-            forth.obey();
-            back.obey();
-            if (forth.mustBreak() || back.mustBreak()) {
+            forward.applyCondition();
+            reverse.applyCondition();
+            if (forward.mustReset() || reverse.mustReset()) {
                 abort();
                 return;
             }
         }
-        read(caller, forth);
-        if (callee != null && connected) {
-            read(callee, back);
-            write(forth, callee);
-            write(back, caller);
+        read(client, forward);
+        if (server != null && connected) {
+            read(server, reverse);
+            write(forward, server);
+            write(reverse, client);
         }
         finishOrWait();
     }
 
     private void connect() {
         try {
-            if (callee == null && forth.lane().isOpen() && back.lane().isOpen()) {
+            if (server == null && forward.lane().isOpen() && reverse.lane().isOpen()) {
                 SocketChannel channel = SocketChannel.open();
-                callee = new Side(channel, 0);
+                server = new Side(channel, 0);
                 connected = channel.connect(target);
-            } else if (callee != null && !connected) {
-                connected = callee.channel.finishConnect();
+            } else if (server != null && !connected) {
+                connected = server.channel.finishConnect();
             }
         } catch (IOException refused) {
             owner.refused(this);
@@ -127,7 +127,7 @@ final class Bridge {
 
     private void read(Side from, Flow flow) {
         try {
-            while (!from.ended && flow.takesMore()) {
+            while (!from.ended && flow.hasCapacity()) {
                 scratch.clear();
                 int count = from.channel.read(scratch);
                 if (count < 0) {
@@ -137,9 +137,9 @@ final class Bridge {
                 if (count == 0) {
                     return;
                 }
-                flow.arrived(copy(), System.nanoTime());
+                flow.enqueue(copy(), System.nanoTime());
                 if (connected) {
-                    flow.obey();
+                    flow.applyCondition();
                 }
             }
         } catch (IOException e) {
@@ -160,11 +160,11 @@ final class Bridge {
             return;
         }
         from.ended = true;
-        if (from == caller || !lanesOpen()) {
+        if (from == client || !lanesOpen()) {
             flow.ended(how, System.nanoTime());
             return;
         }
-        owner.calleeEnded(() -> {
+        owner.serverClosed(() -> {
             flow.ended(how, System.nanoTime());
             ready();
         });
@@ -187,7 +187,7 @@ final class Bridge {
             }
         } catch (IOException e) {
             // A socket that accepts no more bytes sends none either.
-            end(to, flow == forth ? back : forth, End.BROKEN);
+            end(to, flow == forward ? reverse : forward, End.BROKEN);
             to.close(true);
         }
     }
@@ -199,18 +199,18 @@ final class Bridge {
     }
 
     private void finishOrWait() {
-        Side other = callee;
-        boolean gone = caller.dead && (other == null || other.dead);
-        boolean gaveUp = !connected && caller.ended && !lanesOpen();
-        if (gone || gaveUp || (forth.isOver() && back.isOver())) {
+        Side other = server;
+        boolean gone = client.dead && (other == null || other.dead);
+        boolean abandoned = !connected && client.ended && !lanesOpen();
+        if (gone || abandoned || (forward.isFinished() && reverse.isFinished())) {
             close(false);
             return;
         }
-        watch(caller, forth, back, SelectionKey.OP_READ);
+        watch(client, forward, reverse, SelectionKey.OP_READ);
         if (other != null) {
-            watch(other, back, forth, connected ? SelectionKey.OP_READ : SelectionKey.OP_CONNECT);
+            watch(other, reverse, forward, connected ? SelectionKey.OP_READ : SelectionKey.OP_CONNECT);
         }
-        wakeAt(Math.min(forth.nextDueNanos(), back.nextDueNanos()));
+        wakeAt(Math.min(forward.nextDueNanos(), reverse.nextDueNanos()));
     }
 
     private void watch(Side side, Flow from, Flow to, int reading) {
@@ -218,7 +218,7 @@ final class Bridge {
             return;
         }
         boolean blocked = connected && to.due(System.nanoTime()) != null;
-        side.key.interestOps((!side.ended && from.takesMore() ? reading : 0) | (blocked ? SelectionKey.OP_WRITE : 0));
+        side.key.interestOps((!side.ended && from.hasCapacity() ? reading : 0) | (blocked ? SelectionKey.OP_WRITE : 0));
     }
 
     private void wakeAt(long nanos) {
@@ -231,12 +231,12 @@ final class Bridge {
     }
 
     private boolean lanesOpen() {
-        return forth.lane().isOpen() && back.lane().isOpen();
+        return forward.lane().isOpen() && reverse.lane().isOpen();
     }
 
     /** Closes one direction: its receiver reads an end of stream, and can still send. */
     void halfClose(Lane direction) {
-        Flow flow = direction == forth.lane() ? forth : back;
+        Flow flow = direction == forward.lane() ? forward : reverse;
         flow.ended(End.FINISHED, System.nanoTime());
         ready();
     }
@@ -246,15 +246,15 @@ final class Bridge {
         close(true);
     }
 
-    private void close(boolean abruptly) {
-        if (over) {
+    private void close(boolean reset) {
+        if (closed) {
             return;
         }
-        over = true;
-        caller.close(abruptly);
-        if (callee != null) {
-            callee.close(abruptly);
+        closed = true;
+        client.close(reset);
+        if (server != null) {
+            server.close(reset);
         }
-        owner.over(this);
+        owner.closed(this);
     }
 }

@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The bytes in transit in one direction of a connection: chunks in order, each with the time at which it is due. Its
- * size is limited; when it is full the sender is no longer read, as with a congested network.
+ * size is limited; when it is full the sender is no longer read, which gives backpressure.
  *
- * <p>Time comes from the caller. Confined to the loop.
+ * <p>Time comes from the caller. Confined to the event loop.
  */
 final class Flow {
     static final int MAX_BYTES = 256 << 10;
@@ -27,7 +27,7 @@ final class Flow {
     private final Deque<Chunk> chunks = new ArrayDeque<>();
     private int bytes;
     private long lastDueNanos = Long.MIN_VALUE;
-    private boolean holed;
+    private boolean lostBytes;
     private @Nullable End end;
     private long endDueNanos;
     private boolean endTaken;
@@ -41,17 +41,17 @@ final class Flow {
     }
 
     /** Whether more may be read from the sender. */
-    boolean takesMore() {
+    boolean hasCapacity() {
         return end == null && bytes < MAX_BYTES;
     }
 
     /** Takes ownership of the buffer. */
-    void arrived(ByteBuffer chunk, long nowNanos) {
+    void enqueue(ByteBuffer chunk, long nowNanos) {
         if (end != null) {
             return;
         }
         if (!lane.condition().equals(LinkCondition.NORMAL)) {
-            lane.noteHarm(chunk.remaining());
+            lane.recordAffected(chunk.remaining());
         }
         bytes += chunk.remaining();
         lastDueNanos = Math.max(lastDueNanos, lane.dueNanos(nowNanos));
@@ -67,20 +67,20 @@ final class Flow {
     }
 
     /** Drops the bytes in transit if the lane loses them. Without a connection nothing is dropped yet. */
-    void obey() {
+    void applyCondition() {
         if (lane.condition().passage() == Passage.SWALLOWED && !chunks.isEmpty()) {
             chunks.clear();
             bytes = 0;
-            holed = true;
+            lostBytes = true;
         }
     }
 
     /** Whether the connection must break because bytes in the middle are missing. */
-    boolean mustBreak() {
-        return holed && lane.condition().passage() != Passage.SWALLOWED;
+    boolean mustReset() {
+        return lostBytes && lane.condition().passage() != Passage.SWALLOWED;
     }
 
-    /** The bytes that may be delivered now; null if there are none. The caller takes what it can, and asks again. */
+    /** The bytes that may be delivered now; null if there are none. Report a write with {@link #delivered}. */
     @Nullable
     ByteBuffer due(long nowNanos) {
         Chunk first = chunks.peek();
@@ -110,7 +110,7 @@ final class Flow {
         return end;
     }
 
-    boolean isOver() {
+    boolean isFinished() {
         return endTaken;
     }
 

@@ -9,12 +9,12 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Confined to the loop, except for the count.
  */
 final class Lane {
-    private final Random chance;
-    private final AtomicLong harmed = new AtomicLong();
+    private final Random random;
+    private final AtomicLong affectedBytes = new AtomicLong();
     private LinkCondition condition = LinkCondition.NORMAL;
 
     Lane(long seed) {
-        chance = new Random(seed);
+        random = new Random(seed);
     }
 
     LinkCondition condition() {
@@ -32,16 +32,16 @@ final class Lane {
     /** When bytes that arrive now are due. */
     long dueNanos(long nowNanos) {
         long jitter = condition.jitter().toNanos();
-        return nowNanos + condition.delay().toNanos() + (jitter == 0 ? 0 : (long) (chance.nextDouble() * jitter));
+        return nowNanos + condition.delay().toNanos() + (jitter == 0 ? 0 : (long) (random.nextDouble() * jitter));
     }
 
     /** Counts bytes that were held, delayed or lost. */
-    void noteHarm(long bytes) {
-        harmed.addAndGet(bytes);
+    void recordAffected(long bytes) {
+        affectedBytes.addAndGet(bytes);
     }
 
     /** The number of bytes that were held, delayed or lost so far. Thread-safe. */
-    long harmed() {
-        return harmed.get();
+    long affectedBytes() {
+        return affectedBytes.get();
     }
 }

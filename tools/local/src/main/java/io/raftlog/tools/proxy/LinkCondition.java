@@ -7,7 +7,7 @@ import java.time.Duration;
  *
  * <p>Immutable.
  *
- * @param delay of every byte
+ * @param delay added to every byte
  * @param jitter a random additional delay, up to this; the order of bytes does not change
  */
 public record LinkCondition(Passage passage, Duration delay, Duration jitter) {
@@ -17,7 +17,7 @@ public record LinkCondition(Passage passage, Duration delay, Duration jitter) {
 
     public LinkCondition {
         if (delay.isNegative() || jitter.isNegative()) {
-            throw new IllegalArgumentException("a delay is not negative");
+            throw new IllegalArgumentException("delay and jitter must not be negative");
         }
     }
 

@@ -69,7 +69,7 @@ public final class ProxiedNetwork implements AutoCloseable {
      *
      * @param addresses all addresses of each node that others may dial
      * @param host this machine's address for the nodes
-     * @param seed of jitter
+     * @param seed the seed for jitter
      */
     public static ProxiedNetwork between(Map<Integer, List<NodeAddress>> addresses, String host, long seed) {
         var network = new ProxiedNetwork(addresses.keySet());
@@ -142,7 +142,7 @@ public final class ProxiedNetwork implements AutoCloseable {
             stopFlapping(directions);
             var one = new Flapping(Set.copyOf(directions), bad, badFor.toNanos(), goodFor.toNanos());
             flapping.add(one);
-            one.worse();
+            one.degrade();
         });
     }
 
@@ -173,7 +173,7 @@ public final class ProxiedNetwork implements AutoCloseable {
 
     /** The number of bytes that were held, delayed or lost so far, in all directions. */
     public long harmedBytes() {
-        return lanes.values().stream().mapToLong(Lane::harmed).sum();
+        return lanes.values().stream().mapToLong(Lane::affectedBytes).sum();
     }
 
     private void apply(Collection<Direction> directions, LinkCondition condition) {
@@ -181,7 +181,7 @@ public final class ProxiedNetwork implements AutoCloseable {
         links.stream()
                 .filter(link -> directions.contains(link.direction())
                         || directions.contains(link.direction().reversed()))
-                .forEach(link -> link.relay().obey());
+                .forEach(link -> link.relay().applyCondition());
     }
 
     private Lane lane(Direction direction) {
@@ -203,7 +203,7 @@ public final class ProxiedNetwork implements AutoCloseable {
         });
     }
 
-    /** Confined to the loop. */
+    /** Confined to the event loop. */
     private final class Flapping {
         private final Set<Direction> directions;
         private final LinkCondition bad;
@@ -218,17 +218,17 @@ public final class ProxiedNetwork implements AutoCloseable {
             this.goodNanos = goodNanos;
         }
 
-        void worse() {
+        void degrade() {
             if (!stopped) {
                 apply(directions, bad);
-                loop.after(badNanos, this::better);
+                loop.after(badNanos, this::recover);
             }
         }
 
-        void better() {
+        void recover() {
             if (!stopped) {
                 apply(directions, LinkCondition.NORMAL);
-                loop.after(goodNanos, this::worse);
+                loop.after(goodNanos, this::degrade);
             }
         }
     }

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 final class ProxyLoop implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ProxyLoop.class);
 
-    private static final int PATIENCE_SECONDS = 10;
+    private static final int CALL_TIMEOUT_SECONDS = 10;
 
     /** Called when a socket is ready. */
     interface Handler {
@@ -68,7 +68,7 @@ final class ProxyLoop implements AutoCloseable {
         if (closed) {
             throw new IllegalStateException("the network is closed");
         }
-        done.orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS).join();
+        done.orTimeout(CALL_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
     }
 
     void after(long nanos, Runnable task) {
@@ -88,13 +88,13 @@ final class ProxyLoop implements AutoCloseable {
                 throw new UncheckedIOException("cannot wait for sockets", e);
             }
             for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
-                guarded(task);
+                runSafely(task);
             }
             for (Timer timer = timers.peek();
                     timer != null && timer.dueNanos() - System.nanoTime() <= 0;
                     timer = timers.peek()) {
                 timers.poll();
-                guarded(timer.task());
+                runSafely(timer.task());
             }
         }
     }
@@ -115,16 +115,16 @@ final class ProxyLoop implements AutoCloseable {
     }
 
     private static void dispatch(SelectionKey key) {
-        guarded(() -> ((Handler) key.attachment()).ready(key));
+        runSafely(() -> ((Handler) key.attachment()).ready(key));
     }
 
-    private static void guarded(Runnable task) {
+    private static void runSafely(Runnable task) {
         try {
             task.run();
         } catch (CancelledKeyException gone) {
-            LOG.debug("a connection went away while it was looked at", gone);
+            LOG.debug("a connection was closed during its event", gone);
         } catch (RuntimeException e) {
-            LOG.error("a task of the proxies failed", e);
+            LOG.error("a proxy task failed", e);
         }
     }
 

@@ -19,31 +19,31 @@ import org.slf4j.LoggerFactory;
 /**
  * A port that one node dials instead of another node's, with all connections through it.
  *
- * <p>It refuses connections while the target does: a refused connection means that a process is gone, silence that the
- * network is. So while a lane is cut, it never refuses.
+ * <p>The relay refuses connections while the target does, so that a crash looks like a crash. While a lane is cut it
+ * never refuses, because a network partition shows as silence.
  *
- * <p>Confined to the loop.
+ * <p>Confined to the event loop.
  */
 final class Relay implements Bridge.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
-    private static final long LOOK_AGAIN_NANOS = Duration.ofMillis(30).toNanos();
+    private static final long RETRY_INTERVAL_NANOS = Duration.ofMillis(30).toNanos();
     private static final int BACKLOG = 64;
 
     private final ProxyLoop loop;
     private final SocketAddress target;
-    private final Lane forth;
-    private final Lane back;
+    private final Lane forward;
+    private final Lane reverse;
     private final Set<Bridge> bridges = new LinkedHashSet<>();
     private final InetSocketAddress address;
     private @Nullable ServerSocketChannel listener;
     private boolean closed;
 
     /** @param host the address to listen at, on any port */
-    Relay(ProxyLoop loop, String host, NodeAddress target, Lane forth, Lane back) throws IOException {
+    Relay(ProxyLoop loop, String host, NodeAddress target, Lane forward, Lane reverse) throws IOException {
         this.loop = loop;
         this.target = new InetSocketAddress(target.host(), target.port());
-        this.forth = forth;
-        this.back = back;
+        this.forward = forward;
+        this.reverse = reverse;
         this.address = listen(new InetSocketAddress(host, 0));
     }
 
@@ -71,13 +71,13 @@ final class Relay implements Bridge.Owner {
     private void accept(ServerSocketChannel from) {
         try {
             // The listener is closed in this loop if the target refuses.
-            for (SocketChannel caller = from.accept(); caller != null; caller = from.isOpen() ? from.accept() : null) {
-                Bridge bridge = new Bridge(loop, this, caller, target, forth, back);
+            for (SocketChannel client = from.accept(); client != null; client = from.isOpen() ? from.accept() : null) {
+                Bridge bridge = new Bridge(loop, this, client, target, forward, reverse);
                 bridges.add(bridge);
                 bridge.ready();
             }
         } catch (IOException e) {
-            LOG.warn("a connection to {} was lost before it began", target, e);
+            LOG.warn("a connection to {} failed while it was accepted", target, e);
         }
     }
 
@@ -87,17 +87,17 @@ final class Relay implements Bridge.Owner {
     }
 
     @Override
-    public void calleeEnded(Runnable then) {
-        probe(listens -> {
-            if (!listens && forth.isOpen() && back.isOpen()) {
+    public void serverClosed(Runnable callback) {
+        probe(listening -> {
+            if (!listening && forward.isOpen() && reverse.isOpen()) {
                 refuse();
             }
-            then.run();
+            callback.run();
         });
     }
 
     @Override
-    public void over(Bridge bridge) {
+    public void closed(Bridge bridge) {
         bridges.remove(bridge);
     }
 
@@ -105,29 +105,29 @@ final class Relay implements Bridge.Owner {
         if (listener != null) {
             closeQuietly(listener);
             listener = null;
-            loop.after(LOOK_AGAIN_NANOS, this::lookAgain);
+            loop.after(RETRY_INTERVAL_NANOS, this::checkTarget);
         }
     }
 
     /** Listens again once the target does, or while a lane is cut. */
-    private void lookAgain() {
+    private void checkTarget() {
         if (closed || listener != null) {
             return;
         }
-        if (!forth.isOpen() || !back.isOpen()) {
-            listenAgain();
+        if (!forward.isOpen() || !reverse.isOpen()) {
+            reopen();
         } else {
-            probe(listens -> {
-                if (listens) {
-                    listenAgain();
+            probe(listening -> {
+                if (listening) {
+                    reopen();
                 } else {
-                    loop.after(LOOK_AGAIN_NANOS, this::lookAgain);
+                    loop.after(RETRY_INTERVAL_NANOS, this::checkTarget);
                 }
             });
         }
     }
 
-    private void listenAgain() {
+    private void reopen() {
         if (closed || listener != null) {
             return;
         }
@@ -135,26 +135,26 @@ final class Relay implements Bridge.Owner {
             listen(address);
         } catch (IOException e) {
             LOG.debug("cannot listen on {} yet", address, e);
-            loop.after(LOOK_AGAIN_NANOS, this::lookAgain);
+            loop.after(RETRY_INTERVAL_NANOS, this::checkTarget);
         }
     }
 
     /** Finds out whether the target accepts connections. */
-    private void probe(Consumer<Boolean> then) {
+    private void probe(Consumer<Boolean> callback) {
         try {
             SocketChannel channel = SocketChannel.open();
-            SelectionKey key = loop.register(channel, 0, ready -> finishProbe(channel, then));
+            SelectionKey key = loop.register(channel, 0, ready -> finishProbe(channel, callback));
             if (channel.connect(target)) {
-                finishProbe(channel, then);
+                finishProbe(channel, callback);
             } else {
                 key.interestOps(SelectionKey.OP_CONNECT);
             }
         } catch (IOException e) {
-            then.accept(false);
+            callback.accept(false);
         }
     }
 
-    private static void finishProbe(SocketChannel channel, Consumer<Boolean> then) {
+    private static void finishProbe(SocketChannel channel, Consumer<Boolean> callback) {
         boolean connected;
         try {
             connected = channel.finishConnect();
@@ -162,13 +162,13 @@ final class Relay implements Bridge.Owner {
             connected = false;
         }
         closeQuietly(channel);
-        then.accept(connected);
+        callback.accept(connected);
     }
 
     /** The condition of a lane has changed. */
-    void obey() {
+    void applyCondition() {
         if (listener == null) {
-            lookAgain();
+            checkTarget();
         }
         List.copyOf(bridges).forEach(Bridge::ready);
     }

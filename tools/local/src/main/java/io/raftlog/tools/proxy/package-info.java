@@ -3,13 +3,13 @@
  * this process.
  *
  * <pre>
- *  node 1 ──dials──► Relay 1→2 ══ Bridge ══► node 2        one relay for each caller, target and port of the target
- *                                │  forth: Flow, obeys Lane 1→2
- *                                │  back:  Flow, obeys Lane 2→1
+ *  node 1 ──dials──► Relay 1→2 ══ Bridge ══► node 2        one relay for each client, target and port of the target
+ *                                │  forward: Flow on Lane 1→2
+ *                                │  reverse: Flow on Lane 2→1
  * </pre>
  *
- * <p>A lane is a direction between two nodes, for connections dialed from either side: if 2→1 is cut, both calls and
- * answers of node 2 are lost.
+ * <p>A lane is a direction between two nodes, for connections dialed from either side: if 2→1 is cut, both requests
+ * and responses of node 2 are lost.
  */
 @NullMarked
 package io.raftlog.tools.proxy;

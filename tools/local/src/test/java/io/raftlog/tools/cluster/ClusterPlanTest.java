@@ -24,7 +24,7 @@ class ClusterPlanTest {
     }
 
     @Test
-    void aPortThatIsTakenIsLeftOut() throws IOException {
+    void aPortInUseIsSkipped() throws IOException {
         int free = plan(1).nodes().get(0).port();
         try (ServerSocket taken = new ServerSocket(free, 1, InetAddress.getByName(LocalCluster.HOST))) {
             assertThat(ports(plan(3))).doesNotContain(taken.getLocalPort());
@@ -32,10 +32,10 @@ class ClusterPlanTest {
     }
 
     @Test
-    void oneThatJoinsGetsTheNextNumberAndPortsOfItsOwn() {
+    void aJoiningNodeGetsTheNextIdAndUnusedPorts() {
         ClusterState three = plan(3);
 
-        Member fourth = ClusterPlan.oneMore(three);
+        Member fourth = ClusterPlan.nextMember(three);
 
         assertThat(fourth.id()).isEqualTo(4);
         assertThat(fourth.joined()).isTrue();
@@ -43,10 +43,10 @@ class ClusterPlanTest {
     }
 
     @Test
-    void aSixthIsRefused() {
-        ClusterState five = plan(ClusterPlan.MOST_NODES);
+    void aSixthNodeIsRefused() {
+        ClusterState five = plan(ClusterPlan.MAX_NODES);
 
-        assertThatThrownBy(() -> ClusterPlan.oneMore(five)).hasMessageContaining("at most 5 nodes");
+        assertThatThrownBy(() -> ClusterPlan.nextMember(five)).hasMessageContaining("at most 5 nodes");
         assertThatThrownBy(() -> plan(6)).hasMessageContaining("1 to 5");
     }
 

@@ -25,9 +25,10 @@ import net.jqwik.api.lifecycle.BeforeTry;
 
 /** Damaged state files of a local cluster. */
 class HostileStateFileProperties {
-    private static final String SOUND = """
+    private static final String VALID = """
             {"format": 1, "clusterId": "c", "config": {"a": "b"}, "nodes": [
-              {"id": 1, "port": 9401, "raftPort": 9501, "joined": false, "config": {},
+              {"id": 1, "port": 9401, "raftPort": 9501, "knownRaftPort": 9501, "kafkaPort": 9092, "httpPort": 9480,
+               "joined": false, "config": {}, "place": {"host": "127.0.0.1"},
                "process": {"pid": 4711, "startMark": "boot:17"}}]}
             """;
 
@@ -62,26 +63,27 @@ class HostileStateFileProperties {
     }
 
     @Example
-    void whatIsJsonAndNoStateIsRefused() {
-        List<String> nonsense = List.of(
+    void validJsonWithAnInvalidStateIsRefused() {
+        List<String> invalid = List.of(
                 "",
                 "null",
                 "[]",
                 "7",
                 "{}",
                 "[".repeat(100_000),
-                SOUND + "{}",
-                SOUND.replace("\"c\"", "null"),
-                SOUND.replace("{\"a\": \"b\"}", "null"),
-                SOUND.replace("\"b\"", "null"),
-                SOUND.replace("\"id\": 1", "\"id\": 0"),
-                SOUND.replace("\"id\": 1", "\"id\": 99999999999"),
-                SOUND.replace("9401", "70000"),
-                SOUND.replace("4711", "-1"),
-                SOUND.replace("\"boot:17\"", "null"),
-                SOUND.replace("}}]", "}}, null]"),
+                VALID + "{}",
+                VALID.replace("\"c\"", "null"),
+                VALID.replace("{\"a\": \"b\"}", "null"),
+                VALID.replace("\"b\"", "null"),
+                VALID.replace("\"id\": 1", "\"id\": 0"),
+                VALID.replace("\"id\": 1", "\"id\": 99999999999"),
+                VALID.replace("9401", "70000"),
+                VALID.replace("\"kafkaPort\": 9092,", ""),
+                VALID.replace("4711", "-1"),
+                VALID.replace("\"boot:17\"", "null"),
+                VALID.replace("}}]", "}}, null]"),
                 "{\"format\": 1, \"clusterId\": \"c\", \"config\": {}, \"nodes\": null}");
-        for (String text : nonsense) {
+        for (String text : invalid) {
             assertThatThrownBy(() -> read(text.getBytes(UTF_8)))
                     .as(text.substring(0, Math.min(60, text.length())))
                     .isInstanceOfSatisfying(LocalClusterException.class, this::assertRefused);
@@ -99,8 +101,8 @@ class HostileStateFileProperties {
     }
 
     @Example
-    void aStateComesBackAsItWasWritten() throws IOException {
-        ClusterState state = read(SOUND.getBytes(UTF_8)).orElseThrow();
+    void aStateRoundTrips() throws IOException {
+        ClusterState state = read(VALID.getBytes(UTF_8)).orElseThrow();
 
         assertThat(state.node(1).orElseThrow().process()).contains(new ProcessIdentity(4711, "boot:17"));
         assertThat(state.config()).isEqualTo(Map.of("a", "b"));
@@ -120,6 +122,6 @@ class HostileStateFileProperties {
 
     @Provide
     Arbitrary<byte[]> states() {
-        return Garbled.of(Arbitraries.just(SOUND.getBytes(UTF_8)));
+        return Garbled.of(Arbitraries.just(VALID.getBytes(UTF_8)));
     }
 }

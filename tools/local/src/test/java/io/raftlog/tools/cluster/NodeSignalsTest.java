@@ -2,7 +2,7 @@ package io.raftlog.tools.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.tools.cluster.LocalCluster.NodeEnd;
+import io.raftlog.tools.cluster.LocalCluster.StopOutcome;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.time.Duration;
@@ -13,8 +13,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class NodeSignalsTest {
-    private static final NodeSignals PATIENT = new NodeSignals(Duration.ofSeconds(30));
-    private static final NodeSignals IMPATIENT = new NodeSignals(Duration.ofMillis(1));
+    private static final NodeSignals SIGNALS = new NodeSignals(Duration.ofSeconds(30));
+    private static final NodeSignals SHORT_TIMEOUT = new NodeSignals(Duration.ofMillis(1));
 
     private final List<Process> started = new ArrayList<>();
 
@@ -26,57 +26,57 @@ class NodeSignalsTest {
     }
 
     @Test
-    void whatIsKilledIsGone() throws IOException {
+    void killWaitsForTheExit() throws IOException {
         ProcessIdentity process = start("sleep", "60");
 
-        PATIENT.kill(1, process);
+        SIGNALS.kill(1, process);
 
         assertThat(process.isAlive()).isFalse();
     }
 
     @Test
-    void whatIsPausedIsAliveAndStandsStillUntilItIsResumed() throws IOException {
+    void aPausedProcessStaysAliveAndCanBeResumed() throws IOException {
         ProcessIdentity process = start("sh", "-c", "while :; do :; done");
         for (int time = 0; time < 20; time++) {
             assertThat(process.isPaused()).isFalse();
-            assertThat(process.standsStill()).isFalse();
+            assertThat(process.isFullyPaused()).isFalse();
 
-            PATIENT.pause(1, process);
+            SIGNALS.pause(1, process);
 
-            assertThat(process.standsStill()).isTrue();
+            assertThat(process.isFullyPaused()).isTrue();
             assertThat(process.isPaused()).isTrue();
             assertThat(process.isAlive()).isTrue();
-            PATIENT.resume(process);
+            SIGNALS.resume(process);
         }
     }
 
     @Test
-    void oneThatIsPausedEndsInAnOrderlyWayToo() throws IOException {
+    void aPausedProcessStopsGracefully() throws IOException {
         ProcessIdentity process = start("sleep", "60");
-        PATIENT.pause(1, process);
+        SIGNALS.pause(1, process);
 
-        assertThat(PATIENT.stop(List.of(Optional.of(process)))).containsExactly(NodeEnd.STOPPED);
+        assertThat(SIGNALS.stop(List.of(Optional.of(process)))).containsExactly(StopOutcome.STOPPED);
         assertThat(process.isAlive()).isFalse();
     }
 
     @Test
-    void oneThatDoesNotWantToEndIsKilledAndTheOthersAreNot() throws IOException {
-        ProcessIdentity deaf = startDeaf();
+    void aProcessThatIgnoresSigtermIsKilled() throws IOException {
+        ProcessIdentity ignoring = startIgnoringSigterm();
         ProcessIdentity gone = start("sleep", "60");
-        PATIENT.kill(2, gone);
+        SIGNALS.kill(2, gone);
 
-        assertThat(IMPATIENT.stop(List.of(Optional.of(deaf), Optional.of(gone), Optional.empty())))
-                .containsExactly(NodeEnd.KILLED, NodeEnd.NOT_RUNNING, NodeEnd.NOT_RUNNING);
-        assertThat(deaf.isAlive()).isFalse();
+        assertThat(SHORT_TIMEOUT.stop(List.of(Optional.of(ignoring), Optional.of(gone), Optional.empty())))
+                .containsExactly(StopOutcome.KILLED, StopOutcome.NOT_RUNNING, StopOutcome.NOT_RUNNING);
+        assertThat(ignoring.isAlive()).isFalse();
     }
 
     @Test
-    void aStrangerWithThePidOfANodeIsNeverSignalled() throws IOException {
+    void aReusedPidIsNeverSignalled() throws IOException {
         long pid = start("sleep", "60").pid();
         ProcessIdentity earlier = new ProcessIdentity(pid, "of an earlier process");
 
-        PATIENT.kill(1, earlier);
-        assertThat(PATIENT.stop(List.of(Optional.of(earlier)))).containsExactly(NodeEnd.NOT_RUNNING);
+        SIGNALS.kill(1, earlier);
+        assertThat(SIGNALS.stop(List.of(Optional.of(earlier)))).containsExactly(StopOutcome.NOT_RUNNING);
 
         assertThat(started.get(0).isAlive()).isTrue();
     }
@@ -87,11 +87,11 @@ class NodeSignalsTest {
         return ProcessIdentity.of(process.pid()).orElseThrow();
     }
 
-    /** It ignores SIGTERM from before this returns. */
-    private ProcessIdentity startDeaf() throws IOException {
-        ProcessIdentity process = start("sh", "-c", "trap '' TERM; echo deaf; exec sleep 60");
+    /** Returns once the process ignores SIGTERM. */
+    private ProcessIdentity startIgnoringSigterm() throws IOException {
+        ProcessIdentity process = start("sh", "-c", "trap '' TERM; echo ready; exec sleep 60");
         BufferedReader printed = started.get(started.size() - 1).inputReader();
-        assertThat(printed.readLine()).isEqualTo("deaf");
+        assertThat(printed.readLine()).isEqualTo("ready");
         return process;
     }
 }

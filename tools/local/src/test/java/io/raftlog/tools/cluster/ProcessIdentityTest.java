@@ -22,7 +22,7 @@ class ProcessIdentityTest {
     }
 
     @Test
-    void anotherProcessWithTheSameNumberIsNotTheSame() {
+    void aReusedPidHasAnotherIdentity() {
         long own = ProcessHandle.current().pid();
         ProcessIdentity itself = ProcessIdentity.of(own).orElseThrow();
 
@@ -38,12 +38,12 @@ class ProcessIdentityTest {
     }
 
     @Test
-    void remainsOfAProcessAreNoProcess() {
+    void aZombieIsNotAlive() {
         assertThat(ProcessIdentity.parseStat(7, "7 (java) Z" + TAIL, "boot")).isEmpty();
     }
 
     @Test
-    void aProcessWhoseThreadsAreStillEndingIsThere() {
+    void aProcessIsAliveUntilItsLastThreadExits() {
         String ending = "7 (java) Z" + TAIL.replace(" 20 0 1 0 98765", " 20 0 5 0 98765");
 
         assertThat(ProcessIdentity.parseStat(7, ending, "boot")).isPresent();

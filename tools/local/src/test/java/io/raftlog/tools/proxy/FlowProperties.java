@@ -20,7 +20,7 @@ class FlowProperties {
     private final Flow flow = new Flow(lane);
 
     @Property
-    void whateverTheDelaysBytesArriveWholeInOrderAndNotEarly(
+    void delayedBytesArriveInOrderAndNotEarly(
             @ForAll @Size(max = 40) List<@IntRange(max = 50) Integer> pauses,
             @ForAll @IntRange(max = 100) int delay,
             @ForAll @IntRange(max = 100) int jitter) {
@@ -29,29 +29,29 @@ class FlowProperties {
         List<Long> sent = new ArrayList<>();
         for (int pause : pauses) {
             now += pause * MILLIS;
-            flow.arrived(bytes(sent.size()), now);
+            flow.enqueue(bytes(sent.size()), now);
             sent.add(now);
         }
 
-        List<Integer> arrived = new ArrayList<>();
-        while (arrived.size() < sent.size()) {
+        List<Integer> received = new ArrayList<>();
+        while (received.size() < sent.size()) {
             long due = flow.nextDueNanos();
             assertThat(flow.due(due - 1)).isNull();
-            arrived.add(take(due));
-            long late = due - sent.get(arrived.size() - 1);
+            received.add(take(due));
+            long late = due - sent.get(received.size() - 1);
             assertThat(late).isGreaterThanOrEqualTo(delay * MILLIS);
         }
 
-        assertThat(arrived).isEqualTo(range(sent.size()));
+        assertThat(received).isEqualTo(range(sent.size()));
         assertThat(flow.nextDueNanos()).isEqualTo(Long.MAX_VALUE);
     }
 
     @Property
-    void itNeverHoldsMuchMoreThanItsBound(@ForAll @IntRange(min = 1, max = 65_536) int chunk) {
+    void theBufferIsBounded(@ForAll @IntRange(min = 1, max = 65_536) int chunk) {
         lane.set(LinkCondition.HELD);
         int held = 0;
-        while (flow.takesMore()) {
-            flow.arrived(ByteBuffer.allocate(chunk), 0);
+        while (flow.hasCapacity()) {
+            flow.enqueue(ByteBuffer.allocate(chunk), 0);
             held += chunk;
         }
 
@@ -59,58 +59,58 @@ class FlowProperties {
     }
 
     @Example
-    void whatIsHeldArrivesOnceTheLaneIsOpenAndItsEndBehindIt() {
+    void heldBytesArriveBeforeTheEndOfStream() {
         lane.set(LinkCondition.HELD);
-        flow.arrived(bytes(1), 0);
+        flow.enqueue(bytes(1), 0);
         flow.ended(Flow.End.FINISHED, 0);
 
         assertThat(flow.due(10)).isNull();
         assertThat(flow.takeEnd(10)).isNull();
 
         lane.set(LinkCondition.NORMAL);
-        flow.obey();
+        flow.applyCondition();
 
-        assertThat(flow.mustBreak()).isFalse();
+        assertThat(flow.mustReset()).isFalse();
         assertThat(flow.takeEnd(20)).as("an end before the bytes").isNull();
         assertThat(take(20)).isEqualTo(1);
         assertThat(flow.takeEnd(20)).isEqualTo(Flow.End.FINISHED);
-        assertThat(flow.isOver()).isTrue();
+        assertThat(flow.isFinished()).isTrue();
     }
 
     @Example
     void aConnectionThatLostBytesBreaksWhenTheLaneOpensAndNotBefore() {
         lane.set(LinkCondition.SWALLOWED);
-        flow.arrived(bytes(1), 0);
-        flow.obey();
+        flow.enqueue(bytes(1), 0);
+        flow.applyCondition();
 
         assertThat(flow.due(10)).isNull();
-        assertThat(flow.mustBreak()).isFalse();
+        assertThat(flow.mustReset()).isFalse();
 
         lane.set(LinkCondition.NORMAL);
 
-        assertThat(flow.mustBreak()).isTrue();
+        assertThat(flow.mustReset()).isTrue();
     }
 
     @Example
-    void aConnectionThatWasQuietWhileTheLaneSwallowedGoesOn() {
+    void anIdleConnectionSurvivesALossyPeriod() {
         lane.set(LinkCondition.SWALLOWED);
-        flow.obey();
+        flow.applyCondition();
         lane.set(LinkCondition.NORMAL);
-        flow.arrived(bytes(3), 0);
+        flow.enqueue(bytes(3), 0);
 
-        assertThat(flow.mustBreak()).isFalse();
+        assertThat(flow.mustReset()).isFalse();
         assertThat(take(0)).isEqualTo(3);
     }
 
     @Example
-    void whatDidNotPassUnharmedIsCounted() {
-        flow.arrived(bytes(1), 0);
-        assertThat(lane.harmed()).isZero();
+    void affectedBytesAreCounted() {
+        flow.enqueue(bytes(1), 0);
+        assertThat(lane.affectedBytes()).isZero();
 
         lane.set(LinkCondition.slow(Duration.ofMillis(1), Duration.ZERO));
-        flow.arrived(bytes(2), 0);
+        flow.enqueue(bytes(2), 0);
 
-        assertThat(lane.harmed()).isEqualTo(1);
+        assertThat(lane.affectedBytes()).isEqualTo(1);
     }
 
     private int take(long now) {

@@ -21,11 +21,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Two nodes of which node 1 dials node 2; sockets, bytes and ends are real. */
+/** Node 1 connects to node 2 through the proxy, with real sockets. */
 class ProxiedNetworkTest {
-    private static final Direction FORTH = new Direction(1, 2);
-    private static final Direction BACK = new Direction(2, 1);
-    private static final int PATIENCE_MS = 10_000;
+    private static final Direction FORWARD = new Direction(1, 2);
+    private static final Direction REVERSE = new Direction(2, 1);
+    private static final int TIMEOUT_MS = 10_000;
     /** Long enough that bytes on loopback would have come. */
     private static final int SILENCE_MS = 100;
 
@@ -48,19 +48,19 @@ class ProxiedNetworkTest {
     }
 
     @Test
-    void bytesPassBothWaysAndSoDoEnds() throws Exception {
-        try (Socket caller = dial();
-                Socket callee = accept()) {
-            send(caller, 1, 2, 3);
-            send(callee, 4);
+    void bytesAndEndOfStreamPassBothWays() throws Exception {
+        try (Socket client = dial();
+                Socket server = accept()) {
+            send(client, 1, 2, 3);
+            send(server, 4);
 
-            assertThat(receive(callee, 3)).containsExactly(1, 2, 3);
-            assertThat(receive(caller, 1)).containsExactly(4);
+            assertThat(receive(server, 3)).containsExactly(1, 2, 3);
+            assertThat(receive(client, 1)).containsExactly(4);
 
-            caller.shutdownOutput();
-            assertThat(callee.getInputStream().read()).isEqualTo(-1);
-            send(callee, 5);
-            assertThat(receive(caller, 1)).containsExactly(5);
+            client.shutdownOutput();
+            assertThat(server.getInputStream().read()).isEqualTo(-1);
+            send(server, 5);
+            assertThat(receive(client, 1)).containsExactly(5);
         }
     }
 
@@ -70,167 +70,169 @@ class ProxiedNetworkTest {
         for (int i = 0; i < sent.length; i++) {
             sent[i] = (byte) (i * 31 + i / 251);
         }
-        network.set(Set.of(FORTH), LinkCondition.slow(Duration.ofMillis(1), Duration.ofMillis(1)));
-        try (Socket caller = dial();
-                Socket callee = accept()) {
-            var writer = new Thread(() -> sendAll(caller, sent), "writer");
+        network.set(Set.of(FORWARD), LinkCondition.slow(Duration.ofMillis(1), Duration.ofMillis(1)));
+        try (Socket client = dial();
+                Socket server = accept()) {
+            var writer = new Thread(() -> sendAll(client, sent), "writer");
             writer.start();
 
-            byte[] received = callee.getInputStream().readNBytes(sent.length);
+            byte[] received = server.getInputStream().readNBytes(sent.length);
 
             assertThat(received).isEqualTo(sent);
-            writer.join(PATIENCE_MS);
+            writer.join(TIMEOUT_MS);
         }
     }
 
     @Test
-    void whatIsHeldIsSilentWhileItLastsAndArrivesAfterwards() throws Exception {
-        try (Socket caller = dial();
-                Socket callee = accept()) {
-            network.set(Set.of(FORTH), LinkCondition.HELD);
-            send(caller, 7);
-            send(callee, 8);
+    void heldBytesArriveAfterHealing() throws Exception {
+        try (Socket client = dial();
+                Socket server = accept()) {
+            network.set(Set.of(FORWARD), LinkCondition.HELD);
+            send(client, 7);
+            send(server, 8);
 
-            assertThat(receive(caller, 1)).as("the other direction").containsExactly(8);
-            assertSilent(callee);
+            assertThat(receive(client, 1)).as("the other direction").containsExactly(8);
+            assertSilent(server);
             assertThat(network.harmedBytes()).isEqualTo(1);
 
-            network.heal(Set.of(FORTH));
+            network.heal(Set.of(FORWARD));
 
-            assertThat(receive(callee, 1)).containsExactly(7);
+            assertThat(receive(server, 1)).containsExactly(7);
         }
     }
 
     @Test
-    void whatIsSwallowedIsSilentAndBreaksTheConnectionAfterwards() throws Exception {
-        try (Socket caller = dial();
-                Socket callee = accept()) {
-            network.set(Set.of(FORTH), LinkCondition.SWALLOWED);
-            send(caller, 7);
+    void lostBytesResetTheConnectionAfterHealing() throws Exception {
+        try (Socket client = dial();
+                Socket server = accept()) {
+            network.set(Set.of(FORWARD), LinkCondition.SWALLOWED);
+            send(client, 7);
 
-            await().atMost(Duration.ofMillis(PATIENCE_MS)).until(() -> network.harmedBytes() == 1);
-            assertSilent(callee);
+            await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> network.harmedBytes() == 1);
+            assertSilent(server);
 
             network.healAll();
 
-            assertThatThrownBy(() -> callee.getInputStream().read()).isInstanceOf(SocketException.class);
-            assertThatThrownBy(() -> caller.getInputStream().read()).isInstanceOf(SocketException.class);
+            assertThatThrownBy(() -> server.getInputStream().read()).isInstanceOf(SocketException.class);
+            assertThatThrownBy(() -> client.getInputStream().read()).isInstanceOf(SocketException.class);
         }
         assertWorks();
     }
 
     @Test
-    void anEndIsNotHeardThroughACutAndIsAfterwards() throws Exception {
-        try (Socket caller = dial();
-                Socket callee = accept()) {
-            network.set(Set.of(BACK), LinkCondition.HELD);
-            callee.close();
+    void aCloseIsDeliveredOnlyAfterHealing() throws Exception {
+        try (Socket client = dial();
+                Socket server = accept()) {
+            network.set(Set.of(REVERSE), LinkCondition.HELD);
+            server.close();
 
-            assertSilent(caller);
+            assertSilent(client);
 
             network.healAll();
 
-            assertThat(caller.getInputStream().read()).isEqualTo(-1);
+            assertThat(client.getInputStream().read()).isEqualTo(-1);
         }
     }
 
     @Test
     void aConnectionMadeDuringACutIsSilentAndWorksAfterwards() throws Exception {
-        network.set(Set.of(BACK), LinkCondition.SWALLOWED);
-        try (Socket caller = dial()) {
-            send(caller, 1);
-            assertSilent(caller);
+        network.set(Set.of(REVERSE), LinkCondition.SWALLOWED);
+        try (Socket client = dial()) {
+            send(client, 1);
+            assertSilent(client);
             network.healAll();
-            try (Socket callee = accept()) {
-                assertThat(receive(callee, 1)).containsExactly(1);
+            try (Socket server = accept()) {
+                assertThat(receive(server, 1)).containsExactly(1);
             }
         }
     }
 
     @Test
-    void whileTheOtherDoesNotListenDialingIsRefused() throws Exception {
+    void theRelayRefusesWhileItsTargetDoes() throws Exception {
         int port = node2.getLocalPort();
-        try (Socket caller = dial();
-                Socket callee = accept()) {
+        try (Socket client = dial();
+                Socket server = accept()) {
             node2.close();
-            callee.setSoLinger(true, 0);
-            callee.close();
+            server.setSoLinger(true, 0);
+            server.close();
 
-            assertThatThrownBy(() -> caller.getInputStream().read()).isInstanceOf(SocketException.class);
+            assertThatThrownBy(() -> client.getInputStream().read()).isInstanceOf(SocketException.class);
             // The relay has noticed it: a node that lost its connection dials again at once.
             assertThatThrownBy(this::dial).isInstanceOf(ConnectException.class);
         }
         node2 = listen(port);
 
-        await().atMost(Duration.ofMillis(PATIENCE_MS)).ignoreExceptions().untilAsserted(this::assertWorks);
+        await().atMost(Duration.ofMillis(TIMEOUT_MS)).ignoreExceptions().untilAsserted(this::assertWorks);
     }
 
     @Test
     void aCutHidesThatThePortIsClosed() throws Exception {
         node2.close();
-        network.set(Set.of(FORTH), LinkCondition.SWALLOWED);
+        network.set(Set.of(FORWARD), LinkCondition.SWALLOWED);
 
-        try (Socket caller = dial()) {
-            assertSilent(caller);
+        try (Socket client = dial()) {
+            assertSilent(client);
         }
     }
 
     @Test
     void brokenConnectionsBreakOnBothSidesAndNewOnesWork() throws Exception {
-        try (Socket caller = dial();
-                Socket callee = accept()) {
-            network.breakConnections(Set.of(BACK));
+        try (Socket client = dial();
+                Socket server = accept()) {
+            network.breakConnections(Set.of(REVERSE));
 
-            assertThatThrownBy(() -> caller.getInputStream().read()).isInstanceOf(SocketException.class);
-            assertThatThrownBy(() -> callee.getInputStream().read()).isInstanceOf(SocketException.class);
+            assertThatThrownBy(() -> client.getInputStream().read()).isInstanceOf(SocketException.class);
+            assertThatThrownBy(() -> server.getInputStream().read()).isInstanceOf(SocketException.class);
         }
         assertWorks();
-        await().atMost(Duration.ofMillis(PATIENCE_MS)).until(() -> network.connections(FORTH) == 0);
+        await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> network.connections(FORWARD) == 0);
     }
 
     @Test
-    void aHalfClosedConnectionGoesOnInTheOtherDirection() throws Exception {
-        try (Socket caller = dial();
-                Socket callee = accept()) {
-            network.halfClose(FORTH);
+    void aHalfClosedConnectionWorksInTheOtherDirection() throws Exception {
+        try (Socket client = dial();
+                Socket server = accept()) {
+            network.halfClose(FORWARD);
 
-            assertThat(callee.getInputStream().read()).isEqualTo(-1);
-            send(callee, 6);
-            assertThat(receive(caller, 1)).containsExactly(6);
+            assertThat(server.getInputStream().read()).isEqualTo(-1);
+            send(server, 6);
+            assertThat(receive(client, 1)).containsExactly(6);
         }
     }
 
     @Test
-    void aFlappingLinkComesAndGoesUntilItIsHealed() throws Exception {
-        try (Socket caller = dial();
-                Socket callee = accept()) {
-            network.flap(Set.of(FORTH), LinkCondition.HELD, Duration.ofMillis(20), Duration.ofMillis(20));
-            for (int i = 0; i < 20; i++) {
-                send(caller, i);
-                assertThat(receive(callee, 1)).containsExactly(i);
+    void aFlappingLinkHoldsBytesUntilItIsHealed() throws Exception {
+        try (Socket client = dial();
+                Socket server = accept()) {
+            network.flap(Set.of(FORWARD), LinkCondition.HELD, Duration.ofMillis(20), Duration.ofMillis(20));
+            // A fixed number of round trips could all fall into one open phase.
+            long deadline = System.nanoTime() + Duration.ofMillis(TIMEOUT_MS).toNanos();
+            for (int i = 0; i < 20 || (network.harmedBytes() == 0 && System.nanoTime() - deadline < 0); i++) {
+                send(client, i % 100);
+                assertThat(receive(server, 1)).containsExactly(i % 100);
             }
-            assertThat(network.harmedBytes()).as("some of them had to wait").isPositive();
+            assertThat(network.harmedBytes()).as("bytes that were held").isPositive();
 
             network.healAll();
             long before = network.harmedBytes();
-            send(caller, 1);
-            receive(callee, 1);
+            send(client, 1);
+            receive(server, 1);
             assertThat(network.harmedBytes()).isEqualTo(before);
         }
     }
 
     private void assertWorks() throws IOException {
-        try (Socket caller = dial();
-                Socket callee = accept()) {
-            send(caller, 9);
-            assertThat(receive(callee, 1)).containsExactly(9);
+        try (Socket client = dial();
+                Socket server = accept()) {
+            send(client, 9);
+            assertThat(receive(server, 1)).containsExactly(9);
         }
     }
 
     private Socket dial() throws IOException {
         NodeAddress detour = network.routesOf(1).to(new NodeAddress("127.0.0.1", node2Port()));
         var socket = new Socket(detour.host(), detour.port());
-        socket.setSoTimeout(PATIENCE_MS);
+        socket.setSoTimeout(TIMEOUT_MS);
         return socket;
     }
 
@@ -239,9 +241,9 @@ class ProxiedNetworkTest {
     }
 
     private Socket accept() throws IOException {
-        node2.setSoTimeout(PATIENCE_MS);
+        node2.setSoTimeout(TIMEOUT_MS);
         Socket socket = node2.accept();
-        socket.setSoTimeout(PATIENCE_MS);
+        socket.setSoTimeout(TIMEOUT_MS);
         return socket;
     }
 
@@ -273,6 +275,6 @@ class ProxiedNetworkTest {
     private static void assertSilent(Socket socket) throws IOException {
         socket.setSoTimeout(SILENCE_MS);
         assertThatThrownBy(() -> socket.getInputStream().read()).isInstanceOf(SocketTimeoutException.class);
-        socket.setSoTimeout(PATIENCE_MS);
+        socket.setSoTimeout(TIMEOUT_MS);
     }
 }

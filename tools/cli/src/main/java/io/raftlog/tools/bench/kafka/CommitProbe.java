@@ -13,14 +13,13 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
- * A consumer group that has nothing to do with the transactions, and commits one offset after the other: what it waits
- * longer than alone is what they cost others.
+ * Measures the offset commit latency of a consumer group that takes no part in the transactions.
  *
- * @param topic any that exists
+ * @param topic any existing topic
  */
 record CommitProbe(String servers, String topic) {
-    /** How long each commit takes until then; at least one is measured. */
-    Latency until(BooleanSupplier ended) {
+    /** Commits in a loop until stopped, at least once. */
+    Latency runUntil(BooleanSupplier stopped) {
         Histogram latencies = Latency.newHistogram();
         Map<String, Object> settings = Map.of(
                 ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG,
@@ -34,12 +33,12 @@ record CommitProbe(String servers, String topic) {
         try (Consumer<byte[], byte[]> consumer =
                 new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             consumer.assign(List.of(partition));
-            consumer.commitSync(offset); // also looks for the group's coordinator
+            consumer.commitSync(offset); // Not measured: it includes finding the coordinator.
             do {
-                long since = System.nanoTime();
+                long startNanos = System.nanoTime();
                 consumer.commitSync(offset);
-                latencies.recordValue(System.nanoTime() - since);
-            } while (!ended.getAsBoolean());
+                latencies.recordValue(System.nanoTime() - startNanos);
+            } while (!stopped.getAsBoolean());
         }
         return Latency.of(latencies);
     }

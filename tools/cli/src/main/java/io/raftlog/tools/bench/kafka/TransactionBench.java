@@ -32,9 +32,9 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * Commits transactions of Kafka's Java client, each producer one after the other, and measures how long each takes from its
- * beginning to the answer to its commit, and what they cost the commits of another consumer group. For any cluster that
- * speaks Kafka's protocol.
+ * Measures transactions of Kafka's Java client: their latency from begin to the commit response, and their effect on
+ * the offset commit latency of an unrelated consumer group. Each producer has one transaction in flight. Works with
+ * any cluster that speaks Kafka's protocol.
  *
  * <p>Confined to one thread; uses two more for each producer.
  */
@@ -44,7 +44,7 @@ public final class TransactionBench {
      *
      * @param partitions of the topic
      * @param transactions the number of measured ones, over all producers
-     * @param records of each transaction; they go to one partition after the other
+     * @param records of each transaction; they are spread round-robin over the partitions
      * @param size of each value in bytes
      * @param warmUp the number of transactions before measuring
      */
@@ -58,9 +58,9 @@ public final class TransactionBench {
     }
 
     /**
-     * @param latencyMs from the beginning of a transaction to the answer to its commit
+     * @param latencyMs from the beginning of a transaction to its commit response
      * @param commitsAloneMs commits of offsets by another group before the transactions
-     * @param commitsBesideMs the same beside the transactions
+     * @param commitsBesideMs the same while the transactions run
      */
     public record Result(
             long transactions,
@@ -71,10 +71,10 @@ public final class TransactionBench {
             Latency commitsBesideMs) {}
 
     private static final int SEED = 42;
-    private static final int ANSWER_SECONDS = 60;
-    private static final int MOST_REPLICAS = 3;
-    private static final Duration CLOSE_WITHIN = Duration.ofSeconds(10);
-    private static final Duration COMMITS_ALONE = Duration.ofSeconds(5);
+    private static final int REQUEST_TIMEOUT_SECONDS = 60;
+    private static final int MAX_REPLICAS = 3;
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration BASELINE_DURATION = Duration.ofSeconds(5);
 
     private final String servers;
     private final Parameters parameters;
@@ -91,31 +91,31 @@ public final class TransactionBench {
     /**
      * The number of a topic's partitions.
      *
-     * @param wanted to create it with if it does not exist, with 3 replicas or as many as there are nodes; empty: it must
-     *     exist
-     * @throws IOException it does not exist, or the cluster does not answer
+     * @param createWith the partition count with which a missing topic is created, with up to 3 replicas; if empty,
+     *     the topic must exist
+     * @throws IOException it does not exist, or the cluster does not respond
      */
-    public static int partitions(String servers, String topic, OptionalInt wanted)
+    public static int partitions(String servers, String topic, OptionalInt createWith)
             throws IOException, InterruptedException {
         try (Admin admin = Admin.create(Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, servers))) {
             boolean exists = admin.listTopics()
                     .names()
-                    .get(ANSWER_SECONDS, TimeUnit.SECONDS)
+                    .get(REQUEST_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .contains(topic);
-            if (!exists && wanted.isPresent()) {
+            if (!exists && createWith.isPresent()) {
                 int nodes = admin.describeCluster()
                         .nodes()
-                        .get(ANSWER_SECONDS, TimeUnit.SECONDS)
+                        .get(REQUEST_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .size();
-                admin.createTopics(
-                                List.of(new NewTopic(topic, wanted.getAsInt(), (short) Math.min(MOST_REPLICAS, nodes))))
+                admin.createTopics(List.of(
+                                new NewTopic(topic, createWith.getAsInt(), (short) Math.min(MAX_REPLICAS, nodes))))
                         .all()
-                        .get(ANSWER_SECONDS, TimeUnit.SECONDS);
-                return wanted.getAsInt();
+                        .get(REQUEST_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                return createWith.getAsInt();
             }
             return Objects.requireNonNull(admin.describeTopics(List.of(topic))
                             .allTopicNames()
-                            .get(ANSWER_SECONDS, TimeUnit.SECONDS)
+                            .get(REQUEST_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                             .get(topic))
                     .partitions()
                     .size();
@@ -134,32 +134,32 @@ public final class TransactionBench {
         List<Producer<byte[], byte[]>> producers = new ArrayList<>();
         ExecutorService threads = Executors.newFixedThreadPool(parameters.producers() + 1);
         CommitProbe commits = new CommitProbe(servers, parameters.topic());
-        AtomicBoolean ended = new AtomicBoolean();
+        AtomicBoolean stopped = new AtomicBoolean();
         try {
             for (int i = 0; i < parameters.producers(); i++) {
                 producers.add(producer(i));
             }
             all(threads, producers, Producer::initTransactions);
             commit(threads, producers, parameters.warmUp(), synchronizedHistogram(), committed -> {});
-            commits.until(after(COMMITS_ALONE)); // a warm-up
-            Latency alone = commits.until(after(COMMITS_ALONE));
-            Future<Latency> beside = threads.submit(() -> commits.until(ended::get));
+            commits.runUntil(after(BASELINE_DURATION)); // a warm-up
+            Latency baseline = commits.runUntil(after(BASELINE_DURATION));
+            Future<Latency> underLoad = threads.submit(() -> commits.runUntil(stopped::get));
             Histogram latencies = synchronizedHistogram();
-            long begun = System.nanoTime();
+            long startNanos = System.nanoTime();
             commit(threads, producers, parameters.transactions(), latencies, progress);
-            double seconds = (System.nanoTime() - begun) / 1e9;
-            ended.set(true);
+            double seconds = (System.nanoTime() - startNanos) / 1e9;
+            stopped.set(true);
             return new Result(
                     parameters.transactions(),
                     seconds,
                     parameters.transactions() / seconds,
                     Latency.of(latencies),
-                    alone,
-                    beside.get());
+                    baseline,
+                    underLoad.get());
         } finally {
-            ended.set(true);
+            stopped.set(true);
             threads.shutdownNow();
-            producers.forEach(producer -> producer.close(CLOSE_WITHIN));
+            producers.forEach(producer -> producer.close(CLOSE_TIMEOUT));
         }
     }
 
@@ -176,19 +176,19 @@ public final class TransactionBench {
         Map<String, Object> settings = new HashMap<>();
         settings.put(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, servers);
         settings.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, parameters.topic() + "-" + number);
-        // A transaction is sent when it is committed: nothing is gained by waiting for more.
+        // The commit flushes the records, so lingering gains nothing.
         settings.put(ProducerConfig.LINGER_MS_CONFIG, 0);
         return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
     }
 
-    private interface Work {
+    private interface Task {
         void of(Producer<byte[], byte[]> producer);
     }
 
-    private static void all(ExecutorService threads, List<Producer<byte[], byte[]>> producers, Work work)
+    private static void all(ExecutorService threads, List<Producer<byte[], byte[]>> producers, Task task)
             throws InterruptedException, ExecutionException {
         List<Future<?>> all = new ArrayList<>();
-        producers.forEach(producer -> all.add(threads.submit(() -> work.of(producer))));
+        producers.forEach(producer -> all.add(threads.submit(() -> task.of(producer))));
         for (Future<?> one : all) {
             one.get();
         }
@@ -204,14 +204,14 @@ public final class TransactionBench {
         AtomicLong next = new AtomicLong();
         all(threads, producers, producer -> {
             for (long number = next.getAndIncrement(); number < transactions; number = next.getAndIncrement()) {
-                long since = System.nanoTime();
+                long transactionStart = System.nanoTime();
                 try {
                     transaction(producer, number);
                 } catch (KafkaException e) {
                     next.set(transactions); // The other producers end, too.
                     throw e;
                 }
-                latencies.recordValue(System.nanoTime() - since);
+                latencies.recordValue(System.nanoTime() - transactionStart);
                 progress.accept(latencies.getTotalCount());
             }
         });

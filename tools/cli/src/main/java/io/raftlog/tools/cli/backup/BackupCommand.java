@@ -59,19 +59,19 @@ public final class BackupCommand extends Subcommand {
     @Option(
             names = "--max-rate",
             paramLabel = "SIZE",
-            description = "Read no more than this in a second, as 50MB. Default: no limit.")
+            description = "Maximum read rate per second, such as 50MB. Default: no limit.")
     @Nullable
     Size rate;
 
     @Override
     protected ExitCode run() throws Exception {
         if (action.verify != null) {
-            Backup.Done checked = Backup.verify(stdio().directory().resolve(action.verify));
+            Backup.Result checked = Backup.verify(stdio().directory().resolve(action.verify));
             output().print(
                             BackupView.of(checked.folder(), checked.manifest()),
                             view -> List.of("valid   " + view.summary(), "  " + view.folder()));
         } else if (action.to != null) {
-            Backup.Done done = backUp(stdio().directory().resolve(action.to));
+            Backup.Result done = backUp(stdio().directory().resolve(action.to));
             output().print(
                             BackupView.of(done.folder(), done.manifest()),
                             view -> List.of("backed up   " + view.summary(), "  " + view.folder()));
@@ -79,9 +79,9 @@ public final class BackupCommand extends Subcommand {
         return ExitCode.OK;
     }
 
-    private Backup.Done backUp(Path folder) throws Exception {
+    private Backup.Result backUp(Path folder) throws Exception {
         Thread onInterrupt = new Thread(
-                () -> say("interrupted; the next backup to " + folder + " goes on from here"), "interrupted");
+                () -> say("interrupted; the next backup to " + folder + " resumes from here"), "interrupted");
         try (RaftlogClient client = connect();
                 Progress progress = Progress.of(stdio(), "backup", "bytes", -1)) {
             for (String topic : topics) {
@@ -103,15 +103,15 @@ public final class BackupCommand extends Subcommand {
         AtomicLong read = new AtomicLong();
         return new Backup.Listener() {
             @Override
-            public void copied(int bytes) {
+            public void onRead(int bytes) {
                 long all = read.addAndGet(bytes);
                 progress.at(all);
                 pacer.awaitTurn(all);
             }
 
             @Override
-            public void say(String line) {
-                BackupCommand.this.say(line);
+            public void warn(String line) {
+                say(line);
             }
         };
     }

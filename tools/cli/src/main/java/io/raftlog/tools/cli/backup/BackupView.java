@@ -11,9 +11,9 @@ import java.util.List;
 /**
  * What a backup contains.
  *
- * @param folder where it is
- * @param begun everything acknowledged before is in it
- * @param groups whose offsets it has
+ * @param folder the backup's folder
+ * @param begun the start time; every record acknowledged before it is in the backup
+ * @param groups the groups with offsets in the backup
  */
 record BackupView(
         String folder, Instant begun, int topics, int partitions, long records, long bytes, List<String> groups) {

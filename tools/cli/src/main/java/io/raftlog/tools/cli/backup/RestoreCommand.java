@@ -3,7 +3,7 @@ package io.raftlog.tools.cli.backup;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.backup.Restore;
-import io.raftlog.tools.backup.Restore.Planned;
+import io.raftlog.tools.backup.Restore.TopicPlan;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Progress;
 import io.raftlog.tools.cli.output.ExitCode;
@@ -33,9 +33,9 @@ public final class RestoreCommand extends ChangingSubcommand {
      * @param applied whether it was restored
      */
     record RestoreView(boolean applied, BackupView backup, List<Topic> topics) {
-        /** @param expiredBytes of records that retention deletes soon */
+        /** @param expiredBytes the size of the records that retention will delete */
         record Topic(String name, int partitions, int replicas, long records, long bytes, long expiredBytes) {
-            static Topic of(Planned planned) {
+            static Topic of(TopicPlan planned) {
                 return new Topic(
                         planned.name(),
                         planned.topic().partitions().size(),
@@ -82,7 +82,7 @@ public final class RestoreCommand extends ChangingSubcommand {
     @Option(
             names = {"-r", "--replicas"},
             paramLabel = "COUNT",
-            description = "Nodes that keep each partition. Default: as many as before, or as there are.")
+            description = "Replication factor. Default: the original one, limited by the number of nodes.")
     int replicas;
 
     @Option(
@@ -104,10 +104,10 @@ public final class RestoreCommand extends ChangingSubcommand {
 
     @Option(
             names = "--continue",
-            description = "Complete an interrupted or partly refused restoration: the topics may exist.")
-    boolean proceed;
+            description = "Complete an interrupted or partly refused restore: the topics may exist.")
+    boolean resume;
 
-    @Option(names = "--apply", description = "Do it.")
+    @Option(names = "--apply", description = "Restore the backup.")
     boolean apply;
 
     @Override
@@ -116,8 +116,8 @@ public final class RestoreCommand extends ChangingSubcommand {
             Restore restore = new Restore(
                     client,
                     stdio().directory().resolve(folder),
-                    new Restore.Options(Set.copyOf(topics), replicas, configs, proceed, renames, skipInvalidBatches));
-            List<Planned> planned = restore.plan();
+                    new Restore.Options(Set.copyOf(topics), replicas, configs, resume, renames, skipInvalidBatches));
+            List<TopicPlan> planned = restore.plan();
             if (apply) {
                 apply(restore, planned);
             }
@@ -131,9 +131,9 @@ public final class RestoreCommand extends ChangingSubcommand {
         return ExitCode.OK;
     }
 
-    private void apply(Restore restore, List<Planned> planned) throws Exception {
+    private void apply(Restore restore, List<TopicPlan> planned) throws Exception {
         Thread onInterrupt = new Thread(
-                () -> say("interrupted; go on with:  " + command() + (proceed ? "" : " --continue")), "interrupted");
+                () -> say("interrupted; resume with:  " + command() + (resume ? "" : " --continue")), "interrupted");
         long bytes = planned.stream().mapToLong(each -> each.topic().bytes()).sum();
         AtomicLong written = new AtomicLong();
         Runtime.getRuntime().addShutdownHook(onInterrupt);
@@ -144,7 +144,7 @@ public final class RestoreCommand extends ChangingSubcommand {
         }
     }
 
-    /** As it was typed. */
+    /** The command line as it was typed. */
     private String command() {
         return "raftlog "
                 + String.join(" ", spec.root().commandLine().getParseResult().originalArgs());

@@ -17,7 +17,7 @@ final class BenchConsume extends BenchSubcommand {
     @Option(
             names = {"-n", "--records"},
             paramLabel = "N",
-            description = "The most records to read. Default: all.")
+            description = "Maximum number of records to read. Default: all.")
     long records = Long.MAX_VALUE;
 
     /** The shape of {@code -o json}. */

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 
 /** The options that define a load. */
 final class BenchLoadOptions {
-    private static final long WARM_UP_SHARE = 10;
+    private static final long WARM_UP_DIVISOR = 10;
 
     @Option(
             names = {"-n", "--records"},
@@ -41,7 +41,7 @@ final class BenchLoadOptions {
     @Option(
             names = {"--producers", "--clients"},
             paramLabel = "N",
-            description = "Default: ${DEFAULT-VALUE}.")
+            description = "The number of producers. Default: ${DEFAULT-VALUE}.")
     int producers = 1;
 
     @Option(
@@ -55,7 +55,7 @@ final class BenchLoadOptions {
     @Option(
             names = "--buffer",
             paramLabel = "BYTES",
-            description = "The most unacknowledged bytes per producer. Default: 32MiB.")
+            description = "Maximum unacknowledged bytes per producer. Default: 32MiB.")
     Size buffer = new Size(32 * 1024 * 1024);
 
     @Option(
@@ -101,7 +101,7 @@ final class BenchLoadOptions {
                     buffer.bytes(),
                     codec,
                     keys,
-                    warmUp == null ? records / WARM_UP_SHARE : warmUp,
+                    warmUp == null ? records / WARM_UP_DIVISOR : warmUp,
                     seed);
         } catch (IllegalArgumentException | ArithmeticException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));

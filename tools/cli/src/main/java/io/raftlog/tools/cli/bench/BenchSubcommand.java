@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** What the measuring commands share: the topic, and the output. */
+/** The base of the bench commands: topic options and output. */
 abstract class BenchSubcommand extends Subcommand {
-    private static final int MOST_REPLICAS = 3;
+    private static final int MAX_REPLICAS = 3;
 
     @Parameters(
             arity = "0..1",
@@ -48,13 +48,13 @@ abstract class BenchSubcommand extends Subcommand {
 
     final Topic ensureTopic(RaftlogClient client) {
         int nodes = client.admin().describeCluster().join().nodes().size();
-        Optional<Integer> wanted =
+        Optional<Integer> partitionCount =
                 Optional.ofNullable(topic == null && partitions == null ? Integer.valueOf(6) : partitions);
         return BenchTopic.ensure(
                 client.admin(),
-                topic == null ? "bench-" + wanted.orElse(6) : topic,
-                wanted.map(OptionalInt::of).orElse(OptionalInt.empty()),
-                Math.min(MOST_REPLICAS, nodes));
+                topic == null ? "bench-" + partitionCount.orElse(6) : topic,
+                partitionCount.map(OptionalInt::of).orElse(OptionalInt.empty()),
+                Math.min(MAX_REPLICAS, nodes));
     }
 
     /** Prints the parameters first: on standard output as text, on standard error if the result is JSON. */
@@ -88,7 +88,7 @@ abstract class BenchSubcommand extends Subcommand {
         usage.ifPresent(used -> {
             lines.add(String.format(
                     Locale.ROOT,
-                    "nodes: CPU %.1f s · written %s, %.2f bytes a byte · resident %s",
+                    "nodes: CPU %.1f s · written %s, write amplification %.2f · resident %s",
                     used.cpuSeconds(),
                     Units.bytes(used.writtenBytes()),
                     used.writtenPerByte(),

@@ -17,13 +17,13 @@ import picocli.CommandLine.Option;
 @Command(
         name = "transactions",
         description = {
-            "Commit transactions with Kafka's Java client, and measure how many there are, how long each takes, and how long"
-                    + " others wait for commits of their offsets.",
+            "Commit transactions with Kafka's Java client, and measure their throughput, their latency, and the"
+                    + " offset commit latency of another group.",
             "With -b, name the addresses for Kafka clients. They may be those of another cluster that speaks Kafka's"
                     + " protocol, to compare it."
         })
 final class BenchTransactions extends BenchSubcommand {
-    private static final long WARM_UP_SHARE = 10;
+    private static final long WARM_UP_DIVISOR = 10;
     private static final int PARTITIONS = 6;
 
     @Option(
@@ -35,13 +35,13 @@ final class BenchTransactions extends BenchSubcommand {
     @Option(
             names = "--producers",
             paramLabel = "N",
-            description = "Each commits one transaction after the other. Default: ${DEFAULT-VALUE}.")
+            description = "Producers, each with one transaction in flight. Default: ${DEFAULT-VALUE}.")
     int producers = 1;
 
     @Option(
             names = "--records",
             paramLabel = "N",
-            description = "The number of records in each transaction, each in another partition while there are more."
+            description = "The number of records in each transaction, spread over the partitions."
                     + " Default: ${DEFAULT-VALUE}.")
     int records = 3;
 
@@ -81,19 +81,19 @@ final class BenchTransactions extends BenchSubcommand {
     }
 
     private TransactionBench.Parameters parameters(String servers) throws InterruptedException {
-        OptionalInt wanted = topic == null && partitions == null
+        OptionalInt partitionCount = topic == null && partitions == null
                 ? OptionalInt.of(PARTITIONS)
                 : partitions == null ? OptionalInt.empty() : OptionalInt.of(partitions);
-        String name = topic == null ? "bench-" + wanted.getAsInt() : topic;
+        String name = topic == null ? "bench-" + partitionCount.getAsInt() : topic;
         try {
             return new TransactionBench.Parameters(
                     name,
-                    TransactionBench.partitions(servers, name, wanted),
+                    TransactionBench.partitions(servers, name, partitionCount),
                     producers,
                     transactions,
                     records,
                     size.toInt(),
-                    transactions / WARM_UP_SHARE);
+                    transactions / WARM_UP_DIVISOR);
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
         } catch (IOException e) {

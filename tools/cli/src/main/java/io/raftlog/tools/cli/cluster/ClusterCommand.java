@@ -1,9 +1,118 @@
 package io.raftlog.tools.cli.cluster;
 
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.Admin;
+import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.client.admin.Placement;
+import io.raftlog.client.error.RaftlogException;
+import io.raftlog.tools.cli.command.Subcommand;
+import io.raftlog.tools.cli.output.ExitCode;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 @Command(
         name = "cluster",
         description = "Show the state of the cluster, rebalance it, and complete an upgrade.",
-        subcommands = {ClusterInfo.class, ClusterHealth.class, ClusterRebalance.class, ClusterUpgrade.class})
-public final class ClusterCommand {}
+        subcommands = {
+            ClusterCommand.Info.class,
+            ClusterCommand.Health.class,
+            ClusterCommand.Rebalance.class,
+            ClusterUpgrade.class
+        })
+public final class ClusterCommand {
+    @Command(name = "info", description = "Show the cluster's nodes and their status.")
+    static final class Info extends Subcommand {
+        @Override
+        protected ExitCode run() throws Exception {
+            try (RaftlogClient client = connect()) {
+                output().print(ClusterView.of(await(client.admin().describeCluster())), ClusterView::lines);
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "health",
+            description = "Check whether every node is ready and every partition has its leader and replicas.",
+            footer = {"", "Exit code 0 if healthy, 5 if not, 4 if no node responds."})
+    static final class Health extends Subcommand {
+        private static final long POLL_INTERVAL_MS = 200;
+
+        @Option(
+                names = {"-w", "--wait"},
+                paramLabel = "DURATION",
+                description = "Wait up to this long for the cluster to become healthy.")
+        Duration waitTimeout = Duration.ZERO;
+
+        @Override
+        protected ExitCode run() throws Exception {
+            long deadline = System.nanoTime() + waitTimeout.toNanos();
+            HealthView health = awaitHealthy(deadline);
+            output().print(health, HealthView::lines);
+            return health.healthy() ? ExitCode.OK : ExitCode.CHECK_FAILED;
+        }
+
+        /** Returns the first healthy result, or the last one before the deadline. Throws if no node responded. */
+        private HealthView awaitHealthy(long deadline) throws Exception {
+            @Nullable RaftlogClient client = null;
+            try {
+                while (true) {
+                    boolean last = System.nanoTime() >= deadline;
+                    try {
+                        client = client == null ? connect() : client;
+                        HealthView health = check(client.admin());
+                        if (health.healthy() || last) {
+                            return health;
+                        }
+                    } catch (RaftlogException | ExecutionException e) {
+                        if (last) {
+                            throw e;
+                        }
+                    }
+                    Thread.sleep(POLL_INTERVAL_MS);
+                }
+            } finally {
+                if (client != null) {
+                    client.close();
+                }
+            }
+        }
+
+        private HealthView check(Admin admin) throws Exception {
+            return HealthView.of(await(admin.describeCluster()), await(admin.listTopics()));
+        }
+    }
+
+    @Command(
+            name = "rebalance",
+            description = "Balance replicas and leaders over the nodes. Shows the moves; --apply starts them.")
+    static final class Rebalance extends MovingSubcommand {
+        @Option(names = "--apply", description = "Start the moves. All partitions stay available.")
+        boolean apply;
+
+        @Override
+        protected ExitCode run() throws Exception {
+            try (RaftlogClient client = connect()) {
+                Placement placement = client.admin().placement();
+                List<MoveView> moves =
+                        MoveView.of(await(placement.evenOut(apply ? ChangeMode.APPLY : ChangeMode.DRY_RUN)));
+                output().print(
+                                moves,
+                                it -> report(
+                                        it,
+                                        "moving",
+                                        "nothing to move: replicas and leaders are balanced",
+                                        !apply,
+                                        "raftlog cluster rebalance --apply"));
+                if (apply) {
+                    awaitMoves(placement, "rebalancing", it -> moving(it.moves(), moves));
+                }
+            }
+            return ExitCode.OK;
+        }
+    }
+}

@@ -15,21 +15,21 @@ import picocli.CommandLine.Option;
 @Command(
         name = "upgrade",
         description = {
-            "Show how far an upgrade is; --apply completes it.",
+            "Show the progress of an upgrade; --apply completes it.",
             "",
-            "Upgrade one node after the other. The nodes write what all of them can read: that is the cluster's level."
-                    + " Until it is raised, any node can go back to its old version. It rises by itself a day after"
-                    + " every node can do a higher one."
+            "Upgrade one node after the other. The cluster level selects formats that all nodes can read."
+                    + " Until it is raised, any node can be rolled back. It is raised automatically a day after"
+                    + " every node supports a higher one."
         })
 final class ClusterUpgrade extends ChangingSubcommand {
     /**
      * The shape in {@code -o json}.
      *
-     * @param level the cluster's
-     * @param possible the highest level that every node can do; the present one if a node does not answer
+     * @param level the cluster level
+     * @param possible the highest level that every node supports; the current one if a node is unreachable
      */
     record UpgradeView(int level, int possible, List<Node> nodes) {
-        /** @param newestLevel the highest that it can do; null, as the version, if it does not answer */
+        /** @param newestLevel the highest supported level; null, like the version, if the node is unreachable */
         record Node(
                 int id, @Nullable String version, @Nullable Integer newestLevel) {
             static Node of(ClusterDescription.Node node) {
@@ -41,13 +41,14 @@ final class ClusterUpgrade extends ChangingSubcommand {
         }
 
         static UpgradeView of(ClusterDescription cluster) {
-            List<NodeStatus> told = cluster.nodes().stream()
+            List<NodeStatus> statuses = cluster.nodes().stream()
                     .flatMap(node -> node.status().stream())
                     .toList();
-            int level = told.stream().mapToInt(NodeStatus::clusterLevel).max().orElse(1);
-            int possible = told.size() < cluster.nodes().size()
+            int level =
+                    statuses.stream().mapToInt(NodeStatus::clusterLevel).max().orElse(1);
+            int possible = statuses.size() < cluster.nodes().size()
                     ? level
-                    : told.stream().mapToInt(NodeStatus::newestLevel).min().orElse(level);
+                    : statuses.stream().mapToInt(NodeStatus::newestLevel).min().orElse(level);
             return new UpgradeView(
                     level, possible, cluster.nodes().stream().map(Node::of).toList());
         }
@@ -63,7 +64,7 @@ final class ClusterUpgrade extends ChangingSubcommand {
         }
 
         private List<String> next() {
-            List<Integer> silent = nodes.stream()
+            List<Integer> unreachable = nodes.stream()
                     .filter(node -> node.newestLevel() == null)
                     .map(Node::id)
                     .toList();
@@ -73,9 +74,8 @@ final class ClusterUpgrade extends ChangingSubcommand {
                     .orElse(level);
             if (possible > level) {
                 return List.of(
-                        "every node can do level " + possible
-                                + "; it rises by itself after a day. Until then any node can"
-                                + " go back to its old version",
+                        "every node supports level " + possible
+                                + "; it is raised automatically after a day. Until then any node can be rolled back",
                         "raise it now:  raftlog cluster upgrade --apply");
             }
             if (newest > level) {
@@ -83,14 +83,14 @@ final class ClusterUpgrade extends ChangingSubcommand {
                         .filter(node -> node.newestLevel() != null && node.newestLevel() < newest)
                         .map(Node::id)
                         .toList();
-                return List.of((old.isEmpty() ? "start nodes " + silent : "upgrade nodes " + old)
-                        + " next; until then any node can go back to its old version");
+                return List.of((old.isEmpty() ? "start nodes " + unreachable : "upgrade nodes " + old)
+                        + " next; until then any node can be rolled back");
             }
-            return List.of(silent.isEmpty() ? "nothing to raise" : "nodes " + silent + " do not answer");
+            return List.of(unreachable.isEmpty() ? "nothing to raise" : "nodes " + unreachable + "  are unreachable");
         }
     }
 
-    @Option(names = "--apply", description = "Raise the level now. No node can go back to its old version after that.")
+    @Option(names = "--apply", description = "Raise the level now. No node can be rolled back after that.")
     boolean apply;
 
     @Override

@@ -20,9 +20,9 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
 
     /**
      * @param state {@code ready}, {@code starting} or {@code unreachable}
-     * @param version null, like all below, if the node did not answer
-     * @param maxHeapBytes most memory that its Java heap may take
-     * @param reason why it did not answer; empty if it did
+     * @param version null, like all below, if the node did not respond
+     * @param maxHeapBytes the maximum heap size
+     * @param reason why it did not respond; empty if it did
      * @param notices problems that it reports about itself
      * @param suspectedBy nodes that suspect it
      */
@@ -77,7 +77,7 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
         }
     }
 
-    /** @param over whether the problem is in the past */
+    /** @param over whether the problem is resolved */
     record Notice(String code, String message, String hint, boolean over) {
         static Notice of(NodeNotice notice) {
             return new Notice(notice.code().label(), notice.message(), notice.hint(), notice.over());

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  * @param underReplicated partitions with a replica on a node that does not serve it
  * @param reasons why the cluster is not healthy; empty if it is
  * @param notes problems in the past that operators should know about
- * @param versions of the nodes that answer: more than one during an upgrade
+ * @param versions the reachable nodes by version; there is more than one version during an upgrade
  */
 public record HealthView(
         boolean healthy,
@@ -33,9 +33,9 @@ public record HealthView(
         List<String> reasons,
         List<String> notes,
         SortedMap<String, List<Integer>> versions) {
-    private static final int NAMED = 5;
-    /** Nodes notice within less that another one is back. */
-    private static final Duration RECONNECTING = Duration.ofSeconds(4);
+    private static final int MAX_LISTED = 5;
+    /** The time that nodes get to reconnect to a restarted peer before a suspicion is reported. */
+    private static final Duration RECONNECT_GRACE = Duration.ofSeconds(4);
 
     public static HealthView of(ClusterDescription cluster, List<Topic> topics) {
         Set<TopicPartition> writable = writable(cluster);
@@ -56,10 +56,10 @@ public record HealthView(
         }
         List<String> reasons = reasons(cluster);
         if (!leaderless.isEmpty()) {
-            reasons.add(leaderless.size() + " without a leader that accepts records: " + some(leaderless));
+            reasons.add(leaderless.size() + " without a leader that accepts records: " + abbreviate(leaderless));
         }
         if (!underReplicated.isEmpty()) {
-            reasons.add(underReplicated.size() + " with a replica missing: " + some(underReplicated));
+            reasons.add(underReplicated.size() + " with a replica missing: " + abbreviate(underReplicated));
         }
         return new HealthView(
                 reasons.isEmpty(),
@@ -77,7 +77,7 @@ public record HealthView(
                                 Collectors.mapping(NodeStatus::nodeId, Collectors.toList()))));
     }
 
-    /** The answer if the cluster cannot be asked. */
+    /** The result if the cluster cannot be queried. */
     public static HealthView unknown(String reason) {
         return new HealthView(false, 0, 0, List.of(), List.of(), List.of(reason), List.of(), new TreeMap<>());
     }
@@ -109,7 +109,7 @@ public record HealthView(
         return reasons;
     }
 
-    /** A node that answers this command, but not another node: the network between them is at fault. */
+    /** Nodes that this client reaches but a peer does not, which points to the network between them. */
     private static List<String> suspicions(ClusterDescription cluster) {
         Set<Integer> ready = ready(cluster);
         return cluster.nodes().stream()
@@ -117,7 +117,7 @@ public record HealthView(
                 .flatMap(status -> status.peers().stream()
                         .filter(peer -> peer.suspected()
                                 && ready.contains(peer.nodeId())
-                                && peer.quiet().compareTo(RECONNECTING) > 0)
+                                && peer.quiet().compareTo(RECONNECT_GRACE) > 0)
                         .map(peer -> "node " + status.nodeId() + " does not hear node " + peer.nodeId() + ": "
                                 + peer.reason()))
                 .toList();
@@ -147,9 +147,9 @@ public record HealthView(
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    private static String some(List<String> names) {
-        String shown = String.join(", ", names.subList(0, Math.min(NAMED, names.size())));
-        return names.size() > NAMED ? shown + ", .." : shown;
+    private static String abbreviate(List<String> names) {
+        String shown = String.join(", ", names.subList(0, Math.min(MAX_LISTED, names.size())));
+        return names.size() > MAX_LISTED ? shown + ", .." : shown;
     }
 
     /** The table output. */
@@ -160,7 +160,7 @@ public record HealthView(
         notes.forEach(note -> lines.add("  before: " + note));
         if (versions.size() > 1) {
             versions.forEach((version, running) -> lines.add("  nodes " + running + " run " + version));
-            lines.add("  see how far the upgrade is:  raftlog cluster upgrade");
+            lines.add("  show the progress of the upgrade:  raftlog cluster upgrade");
         }
         return lines;
     }

@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
 
 /** A command that moves replicas and can wait for the end of the moves. */
 abstract class MovingSubcommand extends ChangingSubcommand {
-    private static final long LOOK_AGAIN_MS = 200;
+    private static final long POLL_INTERVAL_MS = 200;
 
     @Option(
             names = {"-w", "--wait"},
@@ -27,37 +27,38 @@ abstract class MovingSubcommand extends ChangingSubcommand {
             names = "--wait-for",
             paramLabel = "DURATION",
             description = "How long to wait; the moves continue after that. Default: 1h.")
-    Duration patience = Duration.ofHours(1);
+    Duration waitTimeout = Duration.ofHours(1);
 
     /** With --wait, waits until nothing is left to move. */
-    final void awaitNoneLeft(Placement placement, String what, ToLongFunction<PlacementDescription> left)
+    final void awaitMoves(Placement placement, String what, ToLongFunction<PlacementDescription> remainingIn)
             throws Exception {
         if (!wait) {
             return;
         }
-        long deadline = System.nanoTime() + patience.toNanos();
-        long most = 0;
+        long deadline = System.nanoTime() + waitTimeout.toNanos();
+        long total = 0;
         try (Progress progress = Progress.of(stdio(), what, "replicas", -1)) {
             while (true) {
-                long now = left.applyAsLong(await(placement.describe()));
-                if (now == 0) {
+                long remaining = remainingIn.applyAsLong(await(placement.describe()));
+                if (remaining == 0) {
                     return;
                 }
-                most = Math.max(most, now);
-                progress.at(most - now);
+                total = Math.max(total, remaining);
+                progress.at(total - remaining);
                 if (System.nanoTime() > deadline) {
                     throw CommandFailure.of(
                             ErrorCode.TIMED_OUT,
-                            now + " replicas are still moving after " + patience.toSeconds() + " s; the moves continue",
+                            remaining + " replicas are still moving after " + waitTimeout.toSeconds()
+                                    + " s; the moves continue",
                             "show their progress:  raftlog partition list --moving");
                 }
-                Thread.sleep(LOOK_AGAIN_MS);
+                Thread.sleep(POLL_INTERVAL_MS);
             }
         }
     }
 
     /** The table output of a plan, or of the moves that were started. */
-    final List<String> report(List<MoveView> moves, String begun, String none, boolean planned, String apply) {
+    final List<String> report(List<MoveView> moves, String started, String none, boolean planned, String apply) {
         if (moves.isEmpty()) {
             return List.of(none);
         }
@@ -65,7 +66,7 @@ abstract class MovingSubcommand extends ChangingSubcommand {
         lines.add(
                 planned
                         ? "plan (nothing changed yet)   " + Units.plural(moves.size(), "partition")
-                        : begun + "   " + Units.plural(moves.size(), "partition"));
+                        : started + "   " + Units.plural(moves.size(), "partition"));
         lines.addAll(MoveView.lines(moves));
         if (planned) {
             lines.add("apply:  " + apply);
@@ -73,11 +74,11 @@ abstract class MovingSubcommand extends ChangingSubcommand {
         return lines;
     }
 
-    static long moving(List<ReplicaMove> all, List<MoveView> begun) {
+    static long moving(List<ReplicaMove> all, List<MoveView> started) {
         return all.stream()
-                .filter(move -> begun.stream()
-                        .anyMatch(mine -> mine.topic().equals(move.partition().topic())
-                                && mine.partition() == move.partition().partition()))
+                .filter(move -> started.stream()
+                        .anyMatch(own -> own.topic().equals(move.partition().topic())
+                                && own.partition() == move.partition().partition()))
                 .count();
     }
 }

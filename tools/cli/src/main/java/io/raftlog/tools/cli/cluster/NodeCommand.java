@@ -1,9 +1,284 @@
 package io.raftlog.tools.cli.cluster;
 
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.client.admin.ClusterDescription;
+import io.raftlog.client.admin.NodeChange;
+import io.raftlog.client.admin.NodeStatus;
+import io.raftlog.client.admin.Placement;
+import io.raftlog.client.admin.PlacementDescription;
+import io.raftlog.tools.cli.command.ChangingSubcommand;
+import io.raftlog.tools.cli.command.Subcommand;
+import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.cli.output.Table;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 @Command(
         name = "node",
         description = "List, drain, add and remove nodes.",
-        subcommands = {NodeList.class, NodeDrain.class, NodeUndrain.class, NodeAdd.class, NodeRemove.class})
-public final class NodeCommand {}
+        subcommands = {
+            NodeCommand.ListNodes.class,
+            NodeCommand.Drain.class,
+            NodeCommand.Undrain.class,
+            NodeCommand.Add.class,
+            NodeCommand.Remove.class
+        })
+public final class NodeCommand {
+    @Command(name = "list", description = "Show the registered nodes, their replicas and their state.")
+    static final class ListNodes extends Subcommand {
+        /**
+         * The shape in {@code -o json}.
+         *
+         * @param state the state in the metadata: {@code active}, {@code draining}, {@code drained} or {@code leaving}
+         * @param reachable whether the node responds
+         * @param version null if the node does not respond
+         * @param leads the number of partitions for which it is the preferred leader
+         * @param coming the number of replicas moving to it
+         * @param going the number of replicas moving away
+         */
+        private record NodeView(
+                int id,
+                String address,
+                String state,
+                boolean reachable,
+                @Nullable String version,
+                int replicas,
+                int leads,
+                int coming,
+                int going) {
+            static NodeView of(
+                    PlacementDescription.Member node, PlacementDescription placement, Map<Integer, String> versions) {
+                boolean drained = node.state() == PlacementDescription.State.DRAINING && node.replicas() == 0;
+                return new NodeView(
+                        node.nodeId(),
+                        node.address().toString(),
+                        drained ? "drained" : node.state().name().toLowerCase(Locale.ROOT),
+                        versions.containsKey(node.nodeId()),
+                        versions.get(node.nodeId()),
+                        node.replicas(),
+                        node.leads(),
+                        (int) placement.moves().stream()
+                                .filter(move -> move.incoming().orElse(0) == node.nodeId())
+                                .count(),
+                        (int) placement.moves().stream()
+                                .filter(move -> move.from().contains(node.nodeId())
+                                        && !move.to().contains(node.nodeId()))
+                                .count());
+            }
+        }
+
+        @Override
+        protected ExitCode run() throws Exception {
+            try (RaftlogClient client = connect()) {
+                PlacementDescription placement =
+                        await(client.admin().placement().describe());
+                Map<Integer, String> versions = await(client.admin().describeCluster()).nodes().stream()
+                        .flatMap(node -> node.status().stream())
+                        .collect(Collectors.toMap(NodeStatus::nodeId, NodeStatus::version));
+                output().print(
+                                placement.nodes().stream()
+                                        .map(node -> NodeView.of(node, placement, versions))
+                                        .toList(),
+                                ListNodes::lines);
+            }
+            return ExitCode.OK;
+        }
+
+        private static List<String> lines(List<NodeView> nodes) {
+            Table table = new Table("NODE", "ADDRESS", "STATE", "REPLICAS", "LEADS", "COMING", "GOING", "VERSION");
+            nodes.forEach(node -> table.row(
+                    node.id(),
+                    node.address(),
+                    node.reachable() ? node.state() : node.state() + ", unreachable",
+                    node.replicas(),
+                    node.leads(),
+                    node.coming(),
+                    node.going(),
+                    node.version()));
+            return table.lines();
+        }
+    }
+
+    @Command(
+            name = "drain",
+            description = "Move all replicas of a node to other nodes. It stays in the cluster and gets no new ones.")
+    static final class Drain extends MovingSubcommand {
+        @Parameters(paramLabel = "N", description = "The node id.")
+        int node;
+
+        @Option(names = "--dry-run", description = "Only show which replicas would move.")
+        boolean dryRun;
+
+        @Override
+        protected ExitCode run() throws Exception {
+            try (RaftlogClient client = connect()) {
+                Placement placement = client.admin().placement();
+                List<MoveView> moves = MoveView.of(await(
+                        placement.changeNode(node, NodeChange.DRAIN, dryRun ? ChangeMode.DRY_RUN : ChangeMode.APPLY)));
+                output().print(
+                                moves,
+                                it -> report(
+                                        it,
+                                        "draining node " + node,
+                                        "node " + node + " has no replicas that are not moving already",
+                                        dryRun,
+                                        "raftlog node drain " + node));
+                if (!dryRun) {
+                    awaitMoves(placement, "draining node " + node, it -> replicas(it, node));
+                    if (wait) {
+                        say("node " + node + " has no replicas any more; remove it:  raftlog node remove " + node);
+                    }
+                }
+            }
+            return ExitCode.OK;
+        }
+
+        static long replicas(PlacementDescription placement, int nodeId) {
+            return placement.nodes().stream()
+                    .filter(node -> node.nodeId() == nodeId)
+                    .mapToLong(PlacementDescription.Member::replicas)
+                    .sum();
+        }
+    }
+
+    @Command(
+            name = "undrain",
+            description =
+                    "End the draining of a node, so that it gets replicas again. The next rebalance moves some to it.")
+    static final class Undrain extends ChangingSubcommand {
+        /**
+         * The shape in {@code -o json}.
+         *
+         * @param state {@code active}; with --dry-run the current state
+         */
+        private record UndrainedNode(int node, String state) {}
+
+        @Parameters(paramLabel = "N", description = "The node id.")
+        int node;
+
+        @Option(names = "--dry-run", description = "Only check whether it could be undrained.")
+        boolean dryRun;
+
+        @Override
+        protected ExitCode run() throws Exception {
+            try (RaftlogClient client = connect()) {
+                Placement placement = client.admin().placement();
+                await(placement.changeNode(node, NodeChange.UNDRAIN, dryRun ? ChangeMode.DRY_RUN : ChangeMode.APPLY));
+                output().print(
+                                new UndrainedNode(node, dryRun ? state(await(placement.describe())) : "active"),
+                                it -> List.of(
+                                        "node " + it.node() + (dryRun ? " would take" : " takes") + " replicas again"));
+                if (!dryRun) {
+                    say("next:  raftlog cluster rebalance");
+                }
+            }
+            return ExitCode.OK;
+        }
+
+        private String state(PlacementDescription placement) {
+            return placement.nodes().stream()
+                    .filter(member -> member.nodeId() == node)
+                    .map(member -> member.state().name().toLowerCase(Locale.ROOT))
+                    .findFirst()
+                    .orElse("active");
+        }
+    }
+
+    @Command(
+            name = "add",
+            description = "Show how to add a node to this cluster: it joins when it is started.",
+            footer = {"", "On this machine:  raftlog local add"})
+    static final class Add extends Subcommand {
+        /**
+         * The shape in {@code -o json}.
+         *
+         * @param settings keys and values for the new node; those in angle brackets are to be filled in
+         */
+        private record JoinView(int nodeId, List<String> settings) {}
+
+        @Override
+        protected ExitCode run() throws Exception {
+            try (RaftlogClient client = connect()) {
+                ClusterDescription cluster = await(client.admin().describeCluster());
+                int next = cluster.nodes().stream()
+                                .mapToInt(ClusterDescription.Node::nodeId)
+                                .max()
+                                .orElse(0)
+                        + 1;
+                JoinView join = new JoinView(
+                        next,
+                        List.of(
+                                "cluster.id=" + cluster.clusterId(),
+                                "node.id=" + next,
+                                "data.dir=<an empty directory>",
+                                "listen=<host:port for clients>",
+                                "raft.listen=<host:port for nodes>",
+                                "cluster.nodes=<as the other nodes have it>"));
+                output().print(join, Add::lines);
+            }
+            return ExitCode.OK;
+        }
+
+        private static List<String> lines(JoinView join) {
+            List<String> lines = new ArrayList<>();
+            lines.add("a node joins when it is started; as node " + join.nodeId() + ", with a file node.properties:");
+            join.settings().forEach(setting -> lines.add("  " + setting));
+            lines.add("start it:             raftlog server start --config node.properties");
+            lines.add("move replicas to it:  raftlog cluster rebalance --apply");
+            return lines;
+        }
+    }
+
+    @Command(name = "remove", description = "Remove a node that holds no replicas, or will not come back.")
+    static final class Remove extends MovingSubcommand {
+        @Parameters(paramLabel = "N", description = "The node id.")
+        int node;
+
+        @Option(
+                names = "--dead",
+                description = "The node will not come back: rebuild its replicas on other nodes, then remove it.")
+        boolean dead;
+
+        @Option(names = "--dry-run", description = "Only show which replicas would move.")
+        boolean dryRun;
+
+        @Override
+        protected ExitCode run() throws Exception {
+            NodeChange change = dead ? NodeChange.REMOVE_WITH_REPLICAS : NodeChange.REMOVE;
+            try (RaftlogClient client = connect()) {
+                Placement placement = client.admin().placement();
+                List<MoveView> moves = MoveView.of(await(placement.changeNode(node, change, ChangeMode.DRY_RUN)));
+                if (!dryRun) {
+                    confirm("This removes node " + node + " from the cluster.", String.valueOf(node));
+                    moves = MoveView.of(await(placement.changeNode(node, change, ChangeMode.APPLY)));
+                }
+                output().print(
+                                moves,
+                                it -> report(
+                                        it,
+                                        "node " + node + " is removed once its replicas are on other nodes",
+                                        (dryRun ? "would remove" : "removed") + " node " + node,
+                                        dryRun,
+                                        "raftlog node remove " + node + (dead ? " --dead" : "")));
+                if (!dryRun) {
+                    awaitMoves(
+                            placement,
+                            "removing node " + node,
+                            it -> it.nodes().stream()
+                                    .filter(member -> member.nodeId() == node)
+                                    .mapToLong(member -> Math.max(1, member.replicas()))
+                                    .sum());
+                }
+            }
+            return ExitCode.OK;
+        }
+    }
+}

@@ -55,7 +55,7 @@ public final class GlobalOptions {
             names = {"-v", "--verbose"},
             scope = ScopeType.INHERIT,
             order = 906,
-            description = "Log more on standard error; -vv logs most.")
+            description = "Log more on standard error; -vv for debug logs.")
     public boolean[] verbosity = new boolean[0];
 
     @Option(

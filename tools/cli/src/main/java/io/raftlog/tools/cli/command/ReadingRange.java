@@ -28,7 +28,7 @@ public final class ReadingRange {
         this.to = to;
     }
 
-    /** Resolves positions to offsets, by asking the cluster. */
+    /** Resolves positions to offsets with requests to the cluster. */
     public static ReadingRange resolve(
             Consumer<?, ?> consumer,
             Collection<TopicPartition> partitions,
@@ -83,10 +83,10 @@ public final class ReadingRange {
     /** The end offset if no record is that recent. */
     private static Map<TopicPartition, Long> atTime(
             Consumer<?, ?> consumer, Collection<TopicPartition> partitions, Instant time) {
-        Map<TopicPartition, Instant> asked = new HashMap<>();
-        partitions.forEach(partition -> asked.put(partition, time));
+        Map<TopicPartition, Instant> timestamps = new HashMap<>();
+        partitions.forEach(partition -> timestamps.put(partition, time));
         Map<TopicPartition, Long> offsets = new HashMap<>(consumer.endOffsets(partitions));
-        Map<TopicPartition, Optional<OffsetAndTimestamp>> found = consumer.offsetsForTimes(asked);
+        Map<TopicPartition, Optional<OffsetAndTimestamp>> found = consumer.offsetsForTimes(timestamps);
         found.forEach((partition, place) -> place.ifPresent(it -> offsets.put(partition, it.offset())));
         return offsets;
     }

@@ -67,7 +67,7 @@ public abstract class Subcommand implements Callable<Integer> {
         stdio().err().println(line);
     }
 
-    /** Prints a line of the result, unless the output is for programs. */
+    /** Prints a line of the result, unless the output is JSON or YAML. */
     protected final void print(String line) {
         if (global().output.isText()) {
             stdio().out().line(line);
@@ -75,7 +75,7 @@ public abstract class Subcommand implements Callable<Integer> {
         }
     }
 
-    /** For a command that breaks nodes: what its clients log then is expected, and shown only with {@code -v}. */
+    /** Sets the log level unless {@code -v} did. For commands that inject faults, where client warnings are expected. */
     protected static void logOnly(String level) {
         // Has an effect only before the first logger is created.
         if (System.getProperty(LOG_LEVEL) == null) {
@@ -104,7 +104,7 @@ public abstract class Subcommand implements Callable<Integer> {
         return namedServers().orElseGet(() -> runningLocalCluster().bootstrapServers());
     }
 
-    /** The same for Kafka's clients. */
+    /** The bootstrap servers for Kafka's clients. */
     protected final String kafkaServers() {
         return namedServers().orElseGet(() -> runningLocalCluster().kafkaServers());
     }
@@ -126,11 +126,11 @@ public abstract class Subcommand implements Callable<Integer> {
                 .orElseThrow(() -> CommandFailure.usage(
                         "no cluster is named, and there is none in " + directory,
                         "name its nodes:  -b HOST:PORT,..  or RAFTLOG_BOOTSTRAP",
-                        "or make one here:  raftlog local start"));
+                        "or create one here:  raftlog local start"));
         if (!cluster.isRunning()) {
             throw CommandFailure.of(
                     ErrorCode.UNREACHABLE,
-                    "the cluster " + cluster.clusterId() + " in " + directory + " does not run",
+                    "the cluster " + cluster.clusterId() + " in " + directory + " is not running",
                     "start it:  raftlog local start",
                     "or name another one's nodes:  -b HOST:PORT,..");
         }
@@ -142,14 +142,15 @@ public abstract class Subcommand implements Callable<Integer> {
         return stdio().directory().resolve(fromEnvironment.isBlank() ? ".raftlog/local" : fromEnvironment);
     }
 
-    /** Waits for an answer, a little longer than {@code --timeout}; throws what it failed with. */
-    public final <T> T await(CompletableFuture<T> answer) throws ExecutionException, InterruptedException {
+    /** Waits for a response. The timeout exceeds {@code --timeout}, so that the client's own error comes first. */
+    public final <T> T await(CompletableFuture<T> response) throws ExecutionException, InterruptedException {
         long millis = global().timeout.plusSeconds(5).toMillis();
         try {
-            return answer.get(millis, TimeUnit.MILLISECONDS);
+            return response.get(millis, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
             throw CommandFailure.of(
-                    ErrorCode.TIMED_OUT, "no answer within " + global().timeout.toSeconds() + " s");
+                    ErrorCode.TIMED_OUT,
+                    "no response within " + global().timeout.toSeconds() + " s");
         }
     }
 
@@ -161,7 +162,7 @@ public abstract class Subcommand implements Callable<Integer> {
         if (global().noInput || !stdio().isInteractive()) {
             throw CommandFailure.usage(question + " That needs to be confirmed.", "add --yes if you mean it");
         }
-        stdio().err().print(Names.escaped(question + " Type " + expected + " to go on: "));
+        stdio().err().print(Names.escaped(question + " Type " + expected + "  to confirm:  "));
         stdio().err().flush();
         try {
             BufferedReader reader = new BufferedReader(new InputStreamReader(stdio().in(), StandardCharsets.UTF_8));

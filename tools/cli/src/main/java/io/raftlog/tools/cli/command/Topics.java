@@ -22,12 +22,12 @@ public final class Topics {
 
     static CommandFailure unknown(String name, List<Topic> all, String cluster) {
         List<String> advice = new ArrayList<>();
-        List<String> meant =
+        List<String> suggestions =
                 DidYouMean.closest(name, all.stream().map(Topic::name).toList());
-        if (!meant.isEmpty()) {
-            advice.add("did you mean: " + String.join(", ", meant));
+        if (!suggestions.isEmpty()) {
+            advice.add("did you mean: " + String.join(", ", suggestions));
         }
-        advice.add((meant.isEmpty() ? "create it:  " : "or create it:  ") + "raftlog topic create " + name);
+        advice.add((suggestions.isEmpty() ? "create it:  " : "or create it:  ") + "raftlog topic create " + name);
         return CommandFailure.of(
                 ErrorCode.UNKNOWN_TOPIC,
                 "topic \"" + name + "\" does not exist on the cluster at " + cluster + ".",

@@ -72,14 +72,14 @@ public final class LineFormat {
             FormatScanner.Token token = tokens.get(i);
             if (token.verb() == 0) {
                 if (indexOf(line, token.text(), position) != position) {
-                    throw misfit();
+                    throw mismatch();
                 }
                 position += token.text().length;
                 continue;
             }
             int end = i + 1 < tokens.size() ? indexOf(line, tokens.get(i + 1).text(), position) : line.length;
             if (end < 0) {
-                throw misfit();
+                throw mismatch();
             }
             byte[] part = Arrays.copyOfRange(line, position, end);
             position = end;
@@ -91,12 +91,12 @@ public final class LineFormat {
             }
         }
         if (position != line.length) {
-            throw misfit();
+            throw mismatch();
         }
         return new Parts(key, value, partition, timestamp);
     }
 
-    private IllegalArgumentException misfit() {
+    private IllegalArgumentException mismatch() {
         return new IllegalArgumentException("does not fit the format \"" + format + "\"");
     }
 
@@ -105,9 +105,9 @@ public final class LineFormat {
     }
 
     /** The first index of {@code wanted} at or after {@code from}; -1 if there is none. */
-    static int indexOf(byte[] line, byte[] wanted, int from) {
-        for (int i = from; i <= line.length - wanted.length; i++) {
-            if (Arrays.equals(line, i, i + wanted.length, wanted, 0, wanted.length)) {
+    static int indexOf(byte[] line, byte[] pattern, int from) {
+        for (int i = from; i <= line.length - pattern.length; i++) {
+            if (Arrays.equals(line, i, i + pattern.length, pattern, 0, pattern.length)) {
                 return i;
             }
         }

@@ -16,18 +16,18 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers {@code /health/cluster} of a node: as its client, and in the same words, {@code raftlog cluster health} would.
+ * Serves {@code /health/cluster}: queries the cluster as a client, and returns the JSON of {@code cluster health}.
  *
- * <p>Thread-safe. Checks that are asked for at the same time, or within a second, share one.
+ * <p>Thread-safe. Concurrent requests share one query, and its result is cached for a second.
  */
 final class ClusterCheck {
-    private static final Duration PATIENCE = Duration.ofSeconds(5);
-    private static final long VALID_NANOS = Duration.ofSeconds(1).toNanos();
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+    private static final long CACHE_TTL_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final ClientConfig config;
-    /** Connecting blocks. */
-    private final ExecutorService thread = Executors.newSingleThreadExecutor(DaemonThreads.named("raftlog-health"));
-    /** Made when first asked; used by the thread alone. */
+    /** A thread of its own, because connecting blocks. */
+    private final ExecutorService executor = Executors.newSingleThreadExecutor(DaemonThreads.named("raftlog-health"));
+    /** Created lazily. Confined to the executor. */
     private @Nullable RaftlogClient client;
 
     private @Nullable CompletableFuture<Node.ClusterHealth> last;
@@ -37,12 +37,12 @@ final class ClusterCheck {
         this.config = ClientConfig.of(List.of(node))
                 .withClusterId(clusterId)
                 .withClientId("health-check")
-                .withRequestTimeout(PATIENCE);
+                .withRequestTimeout(REQUEST_TIMEOUT);
     }
 
-    synchronized CompletableFuture<Node.ClusterHealth> answer() {
-        if (last == null || (last.isDone() && System.nanoTime() - lastNanos > VALID_NANOS)) {
-            last = CompletableFuture.supplyAsync(this::look, thread)
+    synchronized CompletableFuture<Node.ClusterHealth> check() {
+        if (last == null || (last.isDone() && System.nanoTime() - lastNanos > CACHE_TTL_NANOS)) {
+            last = CompletableFuture.supplyAsync(this::query, executor)
                     .exceptionally(failure -> HealthView.unknown(
                             String.valueOf(Futures.cause(failure).getMessage())))
                     .thenApply(health -> new Node.ClusterHealth(health.healthy(), Json.indented(health) + "\n"));
@@ -51,7 +51,7 @@ final class ClusterCheck {
         return last;
     }
 
-    private HealthView look() {
+    private HealthView query() {
         if (client == null) {
             client = RaftlogClient.connect(config);
         }

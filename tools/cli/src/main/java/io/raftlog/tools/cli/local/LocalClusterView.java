@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * A local cluster in {@code -o json}.
  *
  * @param state {@code running} if all nodes run, {@code stopped} if none does, else {@code degraded}
- * @param kafkaServers what Kafka's clients take; empty if they are not served
+ * @param kafkaServers the bootstrap servers for Kafka's clients
  */
 record LocalClusterView(
         String clusterId,

@@ -21,12 +21,12 @@ import picocli.CommandLine.Parameters;
         description = "Print the end of a node's log, or of every node's.",
         footer = {"", "-o json, like jsonl, prints an object for each line: node, line."})
 final class LocalLogs extends LocalSubcommand {
-    private static final long LOOK_AGAIN_MS = 200;
+    private static final long POLL_INTERVAL_MS = 200;
 
     /** The shape of a line in {@code -o json}. */
     private record LogLine(int node, String line) {}
 
-    @Parameters(arity = "0..1", paramLabel = "N", description = "Number of the node. Default: all.")
+    @Parameters(arity = "0..1", paramLabel = "N", description = "The node id. Default: all.")
     @Nullable
     Integer node;
 
@@ -70,32 +70,32 @@ final class LocalLogs extends LocalSubcommand {
         out.flushToReader();
         long position = Files.size(log);
         byte[] buffer = new byte[8192];
-        ByteArrayOutputStream begun = new ByteArrayOutputStream();
+        ByteArrayOutputStream partialLine = new ByteArrayOutputStream();
         while (true) {
             try (RandomAccessFile in = new RandomAccessFile(log.toFile(), "r")) {
                 if (in.length() < position) {
                     position = 0;
-                    begun.reset();
+                    partialLine.reset();
                 }
                 in.seek(position);
                 for (int read = in.read(buffer); read > 0; read = in.read(buffer)) {
-                    printLines(nodeId, buffer, read, begun);
+                    printLines(nodeId, buffer, read, partialLine);
                     position += read;
                 }
             }
             out.flushToReader();
-            Thread.sleep(LOOK_AGAIN_MS);
+            Thread.sleep(POLL_INTERVAL_MS);
         }
     }
 
-    /** @param begun the last line, as far as it is written */
-    private void printLines(int nodeId, byte[] bytes, int length, ByteArrayOutputStream begun) {
+    /** @param partialLine the bytes after the last line feed */
+    private void printLines(int nodeId, byte[] bytes, int length, ByteArrayOutputStream partialLine) {
         for (int i = 0; i < length; i++) {
             if (bytes[i] == '\n') {
-                print(nodeId, begun.toString(StandardCharsets.UTF_8));
-                begun.reset();
+                print(nodeId, partialLine.toString(StandardCharsets.UTF_8));
+                partialLine.reset();
             } else {
-                begun.write(bytes[i]);
+                partialLine.write(bytes[i]);
             }
         }
     }

@@ -42,34 +42,33 @@ final class LocalStart extends LocalSubcommand {
     @Override
     protected ExitCode run() {
         try {
-            return started();
+            return createOrStart();
         } catch (UncheckedIOException e) {
             throw CommandFailure.failed(
                     ErrorReport.of(e).message(), "keep the cluster elsewhere:  raftlog local start --data DIR");
         }
     }
 
-    private ExitCode started() {
+    private ExitCode createOrStart() {
         Optional<LocalCluster> existing = LocalCluster.open(dataDirectory());
         if (fresh && existing.isPresent()) {
             existing.get().stop();
             existing.get().destroy();
             existing = Optional.empty();
         }
-        long begun = System.nanoTime();
-        LocalCluster cluster = existing.map(this::known).orElseGet(this::made);
-        boolean ranBefore = cluster.nodes().stream().noneMatch(node -> node.state() == LocalCluster.NodeState.STOPPED);
-        if (ranBefore) {
-            say("the cluster in " + shownDirectory() + " runs already");
+        long startNanos = System.nanoTime();
+        LocalCluster cluster = existing.map(this::reconfigure).orElseGet(this::create);
+        boolean alreadyRunning =
+                cluster.nodes().stream().noneMatch(node -> node.state() == LocalCluster.NodeState.STOPPED);
+        if (alreadyRunning) {
+            say("the cluster in " + shownDirectory() + " is already running");
         } else {
             start(cluster, existing.isEmpty());
         }
-        Duration took = Duration.ofNanos(System.nanoTime() - begun);
+        Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
         if (output().format().isText()) {
-            output().print(cluster, it -> ranBefore ? nodeLines(it) : List.of(readyLine(took)));
-            if (!cluster.kafkaServers().isEmpty()) {
-                say("  Kafka clients: " + cluster.kafkaServers() + " (a topic is created when one asks for it)");
-            }
+            output().print(cluster, it -> alreadyRunning ? nodeLines(it) : List.of(readyLine(took)));
+            say("  Kafka clients: " + cluster.kafkaServers() + " (topics are created on first use)");
             say("  next:  raftlog topic create orders     raftlog local status     raftlog local kill 2");
         } else {
             output().print(LocalClusterView.of(cluster), it -> List.of());
@@ -78,10 +77,10 @@ final class LocalStart extends LocalSubcommand {
     }
 
     private void start(LocalCluster cluster, boolean isNew) {
-        Duration patience =
+        Duration timeout =
                 global().timeout.compareTo(Duration.ofMinutes(1)) > 0 ? global().timeout : Duration.ofMinutes(1);
         try {
-            cluster.start(patience, this::announce);
+            cluster.start(timeout, this::announce);
         } catch (RuntimeException e) {
             if (isNew && fresh) {
                 say("the started nodes were stopped again; their logs are in " + shownDirectory());
@@ -90,7 +89,7 @@ final class LocalStart extends LocalSubcommand {
         }
     }
 
-    private LocalCluster known(LocalCluster cluster) {
+    private LocalCluster reconfigure(LocalCluster cluster) {
         if (nodes != null && nodes != cluster.addresses().size()) {
             throw CommandFailure.usage(
                     "the cluster in " + shownDirectory() + " has "
@@ -98,7 +97,7 @@ final class LocalStart extends LocalSubcommand {
                     "leave --nodes out, or replace the cluster with --fresh, or use another directory with --data DIR");
         }
         if (firstPort != null) {
-            cluster.leaveTakenPorts(firstPort);
+            cluster.reassignPortsIfInUse(firstPort);
         }
         if (!config.isEmpty()) {
             cluster.configure(config);
@@ -106,7 +105,7 @@ final class LocalStart extends LocalSubcommand {
         return cluster;
     }
 
-    private LocalCluster made() {
+    private LocalCluster create() {
         int count = nodes == null ? LocalCluster.Layout.DEFAULT.nodes() : nodes;
         try {
             return LocalCluster.create(
@@ -125,6 +124,6 @@ final class LocalStart extends LocalSubcommand {
     }
 
     private static List<String> nodeLines(LocalCluster cluster) {
-        return LocalStatus.lines(LocalClusterView.of(cluster));
+        return LocalCommand.Status.lines(LocalClusterView.of(cluster));
     }
 }

@@ -35,7 +35,7 @@ public abstract class LocalSubcommand extends Subcommand {
                 .orElseThrow(() -> CommandFailure.of(
                         ErrorCode.NOT_FOUND,
                         "there is no local cluster in " + shownDirectory(),
-                        "make one:  raftlog local start" + (data == null ? "" : " --data " + data)));
+                        "create one:  raftlog local start" + (data == null ? "" : " --data " + data)));
     }
 
     /** Prints that a node became ready. */

@@ -1,9 +1,161 @@
 package io.raftlog.tools.cli.local;
 
+import io.raftlog.broker.Node;
+import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.broker.halt.HaltNote;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.tools.Units;
+import io.raftlog.tools.cli.command.Subcommand;
+import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.cli.output.ExitCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 @Command(
         name = "server",
         description = "Run a node.",
-        subcommands = {ServerStart.class})
-public final class ServerCommand {}
+        subcommands = {ServerCommand.Start.class})
+public final class ServerCommand {
+    @Command(
+            name = "start",
+            description = "Run a node in this process until SIGTERM or Ctrl-C.",
+            footer = {
+                "",
+                "Keys: raftlog config list. --set overrides environment variables like $RAFTLOG_NODE_ID, which override the file.",
+                "Logs are written to -Draftlog.log.dir, or to $LOGS_DIRECTORY, which systemd sets, or to the directory logs beside",
+                "the configuration file. If it cannot be written, they go to standard error.",
+                "With -Draftlog.log.format=json each line is a JSON object. Such options go into $RAFTLOG_JAVA_OPTS."
+            })
+    static final class Start extends Subcommand {
+        /** The formats that {@code logback-server.xml} defines. */
+        private static final Set<String> LOG_FORMATS = Set.of("text", "json");
+
+        private static final String LOG_DIRECTORY = "raftlog.log.dir";
+
+        @Option(names = "--config", paramLabel = "FILE", description = "The node's configuration, a properties file.")
+        @Nullable
+        Path file;
+
+        @Option(names = "--set", paramLabel = "KEY=VALUE", description = "One configuration key. May be repeated.")
+        Map<String, String> overrides = Map.of();
+
+        /**
+         * Printed when the node is ready.
+         *
+         * @param stoppedItselfBefore when and why the node last stopped itself, if it ever did
+         */
+        private record ReadyView(
+                int nodeId,
+                String clusterId,
+                String address,
+                long pid,
+                String dataDirectory,
+                long tookMs,
+                @Nullable String stoppedItselfBefore) {
+            List<String> lines() {
+                List<String> lines = new ArrayList<>();
+                lines.add("node " + nodeId + " of " + clusterId + "  pid " + pid + "  " + address + "  ready in "
+                        + Units.duration(Duration.ofMillis(tookMs)) + "  data " + dataDirectory);
+                if (stoppedItselfBefore != null) {
+                    lines.add("  before: " + stoppedItselfBefore);
+                }
+                return lines;
+            }
+        }
+
+        @Override
+        protected ExitCode run() throws Exception {
+            long startNanos = System.nanoTime();
+            configureLogging();
+            NodeConfig config;
+            Node node;
+            try {
+                config = NodeConfig.load(file, stdio().environment(), overrides);
+                node = Node.start(config);
+            } catch (NodeStartException e) {
+                throw failure(e);
+            }
+            Runtime.getRuntime().addShutdownHook(new Thread(node::close, "shutdown"));
+            node.answerClusterHealth(new ClusterCheck(node.address(), config.clusterId())::check);
+            node.ready().thenRun(() -> announce(config, node, Duration.ofNanos(System.nanoTime() - startNanos)));
+            try {
+                node.stopped().get();
+                return ExitCode.OK;
+            } catch (ExecutionException e) {
+                if (e.getCause() instanceof NodeStartException refused) {
+                    throw failure(refused);
+                }
+                throw CommandFailure.of(
+                        ErrorCode.STORAGE_FAILED,
+                        "node " + config.nodeId() + " stopped itself:  " + e.getCause(),
+                        "see its log for details");
+            }
+        }
+
+        private static CommandFailure failure(NodeStartException refused) {
+            Refusal refusal = refused.refusal();
+            return CommandFailure.of(
+                    refusal.code(), refusal.message(), refusal.hint().lines().toArray(String[]::new));
+        }
+
+        /** Must run before anything logs. A node logs to files, or to standard error if it may not write them. */
+        private void configureLogging() {
+            String format = System.getProperty("raftlog.log.format", "text");
+            if (!LOG_FORMATS.contains(format)) {
+                throw CommandFailure.usage(
+                        "there is no log format \"" + format + "\"", "set -Draftlog.log.format to text or json");
+            }
+            if (System.getProperty(LOG_DIRECTORY) == null) {
+                defaultLogDirectory().ifPresent(folder -> System.setProperty(LOG_DIRECTORY, folder));
+            }
+            if (System.getProperty("logback.configurationFile") != null) {
+                return;
+            }
+            Path folder = Path.of(System.getProperty(LOG_DIRECTORY, "logs")).toAbsolutePath();
+            try {
+                Files.createDirectories(folder);
+                Files.delete(Files.createTempFile(folder, "node", null));
+                System.setProperty("logback.configurationFile", "logback-server.xml");
+            } catch (IOException e) {
+                System.setProperty("logback.configurationFile", "logback-stderr.xml");
+                stdio().err()
+                        .println("raftlog: logging to standard error, because " + folder + " cannot be written: " + e
+                                + "\n  for log files, set RAFTLOG_JAVA_OPTS=-Draftlog.log.dir=DIR");
+            }
+        }
+
+        /** systemd's log directory for the service, or else a directory beside the configuration. */
+        private Optional<String> defaultLogDirectory() {
+            return Optional.ofNullable(stdio().environment().get("LOGS_DIRECTORY"))
+                    .or(() -> Optional.ofNullable(file)
+                            .map(config -> config.toAbsolutePath()
+                                    .resolveSibling("logs")
+                                    .toString()));
+        }
+
+        private void announce(NodeConfig config, Node node, Duration took) {
+            ReadyView ready = new ReadyView(
+                    config.nodeId(),
+                    config.clusterId(),
+                    node.address().toString(),
+                    ProcessHandle.current().pid(),
+                    config.dataDirectory().toString(),
+                    took.toMillis(),
+                    node.haltedBefore().map(HaltNote::message).orElse(null));
+            output().print(ready, ReadyView::lines);
+        }
+    }
+}

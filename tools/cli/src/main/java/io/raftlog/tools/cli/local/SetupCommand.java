@@ -99,8 +99,8 @@ public final class SetupCommand extends Subcommand {
         List<NodeAddress> founders =
                 Arrays.stream(nodes.split(",", -1)).map(SetupCommand::address).toList();
         NodeAddress own = host == null ? thisMachine(founders) : address(host);
-        boolean founds = founders.contains(own);
-        int nodeId = founds ? founders.indexOf(own) + 1 : nextNodeId(founders, own);
+        boolean isFounder = founders.contains(own);
+        int nodeId = isFounder ? founders.indexOf(own) + 1 : nextNodeId(founders, own);
 
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("cluster.id", clusterId);
@@ -111,7 +111,7 @@ public final class SetupCommand extends Subcommand {
                 IntStream.range(0, founders.size())
                         .mapToObj(i -> (i + 1) + "@" + founders.get(i))
                         .collect(Collectors.joining(",")));
-        if (!founds) {
+        if (!isFounder) {
             settings.put("raft.advertised", own.toString());
         }
         Path written = write(settings);
@@ -124,7 +124,7 @@ public final class SetupCommand extends Subcommand {
                                         .filter(node -> !node.equals(own))
                                         .map(node -> new SetupView.Other(node.toString(), stateOf(node)))
                                         .toList(),
-                                startOf(written)),
+                                startCommand(written)),
                         SetupView::lines);
         return ExitCode.OK;
     }
@@ -140,27 +140,27 @@ public final class SetupCommand extends Subcommand {
     }
 
     private static NodeAddress thisMachine(List<NodeAddress> founders) throws IOException {
-        List<NodeAddress> here = new ArrayList<>();
+        List<NodeAddress> local = new ArrayList<>();
         for (NodeAddress founder : founders) {
-            if (isHere(founder.host())) {
-                here.add(founder);
+            if (isLocal(founder.host())) {
+                local.add(founder);
             }
         }
-        if (here.size() != 1) {
+        if (local.size() != 1) {
             throw CommandFailure.usage(
-                    here.isEmpty()
+                    local.isEmpty()
                             ? "none of --nodes is an address of this machine"
-                            : "more than one of --nodes is this machine: " + here,
+                            : "more than one of --nodes is this machine: " + local,
                     "say which one it is:  --host HOST",
                     "to add this machine to the running cluster, give its own name as --host");
         }
-        return here.get(0);
+        return local.get(0);
     }
 
-    private static boolean isHere(String name) throws IOException {
+    private static boolean isLocal(String name) throws IOException {
         try {
             for (InetAddress address : InetAddress.getAllByName(name)) {
-                // Often a machine's own name is a loopback address to itself.
+                // A machine's own host name often resolves to a loopback address.
                 if (address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null) {
                     return true;
                 }
@@ -172,7 +172,7 @@ public final class SetupCommand extends Subcommand {
         }
     }
 
-    /** The node on this machine if the cluster has one, or else the next free number. */
+    /** The id of this machine's node if the cluster has one, or else the next free id. */
     private int nextNodeId(List<NodeAddress> founders, NodeAddress own) throws Exception {
         ClientConfig running = ClientConfig.of(founders.stream()
                         .map(node -> new NodeAddress(node.host(), CLIENT_PORT))
@@ -194,7 +194,7 @@ public final class SetupCommand extends Subcommand {
         }
     }
 
-    /** Refuses to replace a file that says something else. */
+    /** Refuses to replace a file with different content. */
     private Path write(Map<String, String> settings) throws IOException {
         try {
             NodeConfig.of(settings);
@@ -208,7 +208,7 @@ public final class SetupCommand extends Subcommand {
                 .toList();
         if (Files.exists(target) && !Files.readAllLines(target).equals(lines)) {
             throw CommandFailure.usage(
-                    target + " exists, and says something else",
+                    target + " exists with different content",
                     "change it by hand, or move it away",
                     "it would be:  " + String.join("  ", lines));
         }
@@ -218,11 +218,11 @@ public final class SetupCommand extends Subcommand {
         return Files.write(target, lines);
     }
 
-    /** A node that root starts by hand leaves files that the service, another user, may not write. */
-    private static String startOf(Path configuration) {
-        boolean ofService = configuration.equals(SERVICE_CONFIGURATION)
+    /** Prefers the service: a node that root starts by hand leaves files that the service's user cannot write. */
+    private static String startCommand(Path configuration) {
+        boolean isService = configuration.equals(SERVICE_CONFIGURATION)
                 && UNITS.stream().anyMatch(folder -> Files.exists(folder.resolve("raftlog.service")));
-        return ofService ? "systemctl enable --now raftlog" : "raftlog server start --config " + configuration;
+        return isService ? "systemctl enable --now raftlog" : "raftlog server start --config " + configuration;
     }
 
     private static String stateOf(NodeAddress node) {

@@ -26,23 +26,23 @@ final class Dashboard {
             new Panel(
                     "Partitions without a leader", "none", "max(raftlog_partitions_without_leader{$in})", "partitions"),
             new Panel(
-                    "Partitions with a replica missing",
+                    "Under-replicated partitions",
                     "none",
                     "sum(raftlog_partitions_replica_missing{$in})",
                     "partitions"),
-            new Panel("Records written", "wps", rate("topic", "raftlog_produce_records_total"), "{{topic}}"),
-            new Panel("Bytes written", "Bps", rate("topic", "raftlog_produce_bytes_total"), "{{topic}}"),
-            new Panel("Bytes read", "Bps", rate("topic", "raftlog_fetch_bytes_total"), "{{topic}}"),
-            new Panel("Time of a write, 99 of 100", "s", slowest("raftlog_produce_seconds"), "node {{node}}"),
-            new Panel("Time of an fsync, 99 of 100", "s", slowest("raftlog_fsync_seconds"), "node {{node}}"),
-            new Panel("Unanswered bytes of producers", "bytes", "raftlog_in_flight_bytes{$in}", "node {{node}}"),
+            new Panel("Produce rate, records", "wps", rate("topic", "raftlog_produce_records_total"), "{{topic}}"),
+            new Panel("Produce rate, bytes", "Bps", rate("topic", "raftlog_produce_bytes_total"), "{{topic}}"),
+            new Panel("Fetch rate, bytes", "Bps", rate("topic", "raftlog_fetch_bytes_total"), "{{topic}}"),
+            new Panel("Produce latency, p99", "s", p99("raftlog_produce_seconds"), "node {{node}}"),
+            new Panel("Fsync latency, p99", "s", p99("raftlog_fsync_seconds"), "node {{node}}"),
+            new Panel("Produce bytes in flight", "bytes", "raftlog_in_flight_bytes{$in}", "node {{node}}"),
             new Panel(
-                    "Lag of groups in time",
+                    "Consumer lag, seconds",
                     "s",
                     "max by (group, topic) (raftlog_group_lag_seconds{$in})",
                     "{{group}} {{topic}}"),
             new Panel(
-                    "Lag of groups in records",
+                    "Consumer lag, records",
                     "short",
                     "max by (group, topic) (raftlog_group_lag_records{$in})",
                     "{{group}} {{topic}}"),
@@ -53,23 +53,20 @@ final class Dashboard {
                     "{{group}} {{cause}}"),
             new Panel("Requests by result", "reqps", rate("code", "raftlog_requests_total"), "{{code}}"),
             new Panel(
-                    "New leaders",
+                    "Leader changes",
                     "short",
                     increase("node, cause", "raftlog_leader_changes_total"),
                     "node {{node}} {{cause}}"),
             new Panel(
-                    "Since the last heartbeat",
+                    "Time since last heartbeat",
                     "s",
                     "max by (peer) (raftlog_peer_silence_seconds{$in})",
                     "node {{peer}}"),
             new Panel("Replicas", "short", "sum by (node, role) (raftlog_replicas{$in})", "node {{node}} {{role}}"),
             new Panel(
-                    "Size of topics, all replicas",
-                    "bytes",
-                    "sum by (topic) (raftlog_topic_size_bytes{$in})",
-                    "{{topic}}"),
+                    "Topic size, all replicas", "bytes", "sum by (topic) (raftlog_topic_size_bytes{$in})", "{{topic}}"),
             new Panel("Free disk space", "bytes", "raftlog_disk_free_bytes{$in}", "node {{node}}"),
-            new Panel("Processor", "percentunit", "process_cpu_usage{$in}", "node {{node}}"),
+            new Panel("CPU usage", "percentunit", "process_cpu_usage{$in}", "node {{node}}"),
             new Panel("Heap", "bytes", "sum by (node) (jvm_memory_used_bytes{area=\"heap\", $in})", "node {{node}}"),
             new Panel("Open files", "short", "process_files_open_files{$in}", "node {{node}}"));
 
@@ -83,7 +80,7 @@ final class Dashboard {
         return "sum by (" + by + ") (increase(" + counter + "{$in}[$__rate_interval]))";
     }
 
-    private static String slowest(String histogram) {
+    private static String p99(String histogram) {
         return "histogram_quantile(0.99, sum by (node, le) (rate(" + histogram + "_bucket{$in}[$__rate_interval])))";
     }
 
@@ -91,7 +88,7 @@ final class Dashboard {
     static Map<String, Object> forGrafana() {
         List<Map<String, Object>> panels = new ArrayList<>();
         for (Panel panel : PANELS) {
-            panels.add(drawn(panel, panels.size()));
+            panels.add(toJson(panel, panels.size()));
         }
         Map<String, Object> sources = fields("name", "source", "type", "datasource", "query", "prometheus");
         Map<String, Object> clusters = fields(
@@ -117,22 +114,22 @@ final class Dashboard {
                 panels);
     }
 
-    private static Map<String, Object> drawn(Panel panel, int place) {
+    private static Map<String, Object> toJson(Panel panel, int index) {
         Map<String, Object> query = fields(
                 "refId", "A",
                 "expr", panel.expression().replace("$in", "cluster=\"$cluster\""),
                 "legendFormat", panel.legend());
         return fields(
-                "id", place + 1,
+                "id", index + 1,
                 "type", "timeseries",
                 "title", panel.title(),
                 "datasource", SOURCE,
-                "gridPos", fields("h", HEIGHT, "w", WIDTH, "x", place % COLUMNS * WIDTH, "y", place / COLUMNS * HEIGHT),
+                "gridPos", fields("h", HEIGHT, "w", WIDTH, "x", index % COLUMNS * WIDTH, "y", index / COLUMNS * HEIGHT),
                 "fieldConfig", fields("defaults", fields("unit", panel.unit(), "min", 0)),
                 "targets", List.of(query));
     }
 
-    /** Names and values by turns; they are printed in this order. */
+    /** Takes alternating names and values, and keeps their order. */
     private static Map<String, Object> fields(Object... namesAndValues) {
         Map<String, Object> fields = new LinkedHashMap<>();
         for (int i = 0; i < namesAndValues.length; i += 2) {

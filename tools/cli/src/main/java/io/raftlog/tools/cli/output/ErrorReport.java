@@ -37,10 +37,10 @@ public record ErrorReport(ExitCode exitCode, String code, String message, List<S
                     String.valueOf(local.getMessage()),
                     local.advice());
         }
-        return FileFailure.report(failure).orElse(unforeseen(failure));
+        return FileFailure.report(failure).orElse(unexpected(failure));
     }
 
-    private static ErrorReport unforeseen(Throwable failure) {
+    private static ErrorReport unexpected(Throwable failure) {
         return new ErrorReport(
                 ExitCode.FAILED,
                 ErrorCode.INTERNAL.label(),

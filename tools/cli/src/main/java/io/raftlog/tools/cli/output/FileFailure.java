@@ -27,8 +27,8 @@ final class FileFailure {
         return failure instanceof IOException cause ? Optional.of(report(cause, null)) : Optional.empty();
     }
 
-    /** @param what the operation that failed, if known */
-    private static ErrorReport report(IOException failure, @Nullable String what) {
+    /** @param operation the operation that failed, if known */
+    private static ErrorReport report(IOException failure, @Nullable String operation) {
         if (failure instanceof NoSuchFileException missing) {
             return new ErrorReport(
                     ExitCode.NOT_FOUND,
@@ -38,10 +38,10 @@ final class FileFailure {
         }
         String message;
         if (failure instanceof FileSystemException known) {
-            message = (what == null ? "cannot access " + known.getFile() : what) + ": " + reason(known);
+            message = (operation == null ? "cannot access " + known.getFile() : operation) + ": " + reason(known);
         } else {
             String reason = failure.getMessage() == null ? failure.toString() : failure.getMessage();
-            message = what == null ? reason : what + ": " + reason;
+            message = operation == null ? reason : operation + ": " + reason;
         }
         return new ErrorReport(ExitCode.FAILED, "", message, List.of());
     }

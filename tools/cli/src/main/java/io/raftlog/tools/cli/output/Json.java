@@ -52,8 +52,8 @@ public final class Json {
         try {
             return Reading.STRICT.readTree(document);
         } catch (IOException e) {
-            String why = e instanceof JsonProcessingException parse ? parse.getOriginalMessage() : e.getMessage();
-            throw new IllegalArgumentException("is not JSON: " + why, e);
+            String reason = e instanceof JsonProcessingException parse ? parse.getOriginalMessage() : e.getMessage();
+            throw new IllegalArgumentException("is not JSON: " + reason, e);
         }
     }
 

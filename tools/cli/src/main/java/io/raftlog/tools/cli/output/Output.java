@@ -57,7 +57,7 @@ public final class Output {
         return clusterId.isEmpty() ? value : Json.with(value, "clusterId", clusterId);
     }
 
-    /** Prints one of many values for programs: a line of JSON, or a YAML document. Does not flush. */
+    /** Prints one value of a stream: a line of JSON, or a YAML document. Does not flush. */
     public void printNext(Object value) {
         if (format == OutputFormat.YAML) {
             stdout.line(Json.yamlDocument(value));

@@ -14,7 +14,7 @@ public enum OutputFormat {
     JSONL,
     YAML;
 
-    /** Whether it is text, not a format for programs. */
+    /** Whether the format is human-readable text. */
     public boolean isText() {
         return this == TABLE || this == WIDE;
     }

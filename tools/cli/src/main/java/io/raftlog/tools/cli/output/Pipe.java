@@ -5,11 +5,11 @@ import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects that the reader of a pipe is gone without writing to it. Otherwise a command that waits for new records would
+ * Detects a broken pipe without writing to it. Otherwise a command that waits for new records would
  * notice only with the next one, which may never come.
  *
  * <p>Uses {@code poll(2)} through an internal class of the JDK, whose package the launcher opens ({@code --add-opens}).
- * Without that, a missing reader is only noticed when writing.
+ * Without that, a broken pipe is only noticed when writing.
  *
  * <p>Confined to one thread.
  */
@@ -18,16 +18,16 @@ final class Pipe {
     private static final int BROKEN = 0x08 | 0x10;
 
     private final FileDescriptor writable;
-    private boolean isKnown = true;
+    private boolean supported = true;
     private @Nullable Method poll;
 
     Pipe(FileDescriptor writable) {
         this.writable = writable;
     }
 
-    /** Whether the reader is known to be gone. Does not block. */
-    boolean isAbandoned() {
-        if (!isKnown) {
+    /** Whether the reader is known to have closed the pipe. Does not block. */
+    boolean isBroken() {
+        if (!supported) {
             return false;
         }
         try {
@@ -37,9 +37,9 @@ final class Pipe {
                 poll.setAccessible(true);
             }
             Object events = poll.invoke(null, writable, 0, 0L);
-            return events instanceof Integer happened && (happened & BROKEN) != 0;
+            return events instanceof Integer revents && (revents & BROKEN) != 0;
         } catch (ReflectiveOperationException | RuntimeException e) {
-            isKnown = false;
+            supported = false;
             return false;
         }
     }

@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
  * Standard output as bytes, buffered until {@link #flush()}. Unlike {@link java.io.PrintStream}, it reports write
  * errors, and distinguishes a closed pipe from a full disk.
  *
- * <p>Output for a reader that is gone is dropped: the work and the exit code of a command do not depend on its reader.
+ * <p>Output to a broken pipe is dropped: the work and the exit code of a command do not depend on its reader.
  * Commands that print endlessly use {@link #flushToReader()}, so that {@code raftlog consume T | head} ends. All other
  * errors end the command.
  *
@@ -23,36 +23,36 @@ public final class Stdout extends OutputStream {
     private static final int BUFFER_BYTES = 64 * 1024;
 
     /** The reader of standard output has closed the pipe. Not a failure. */
-    public static final class ReaderGone extends RuntimeException {
+    public static final class BrokenPipeException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        ReaderGone() {
-            super("the reader of standard output is gone");
+        BrokenPipeException() {
+            super("standard output is a broken pipe");
         }
     }
 
-    private interface Writing {
+    private interface IoAction {
         void run() throws IOException;
     }
 
     private final OutputStream buffered;
-    private final BooleanSupplier abandoned;
-    private boolean readerGone;
+    private final BooleanSupplier pipeBroken;
+    private boolean broken;
     private boolean failed;
 
     public Stdout(OutputStream raw) {
         this(raw, () -> false);
     }
 
-    /** @param abandoned whether the reader is known to be gone, without writing */
-    Stdout(OutputStream raw, BooleanSupplier abandoned) {
+    /** @param pipeBroken detects a broken pipe without writing */
+    Stdout(OutputStream raw, BooleanSupplier pipeBroken) {
         this.buffered = new BufferedOutputStream(raw, BUFFER_BYTES);
-        this.abandoned = abandoned;
+        this.pipeBroken = pipeBroken;
     }
 
     /** The standard output of this process. */
     public static Stdout ofProcess() {
-        return new Stdout(new FileOutputStream(FileDescriptor.out), new Pipe(FileDescriptor.out)::isAbandoned);
+        return new Stdout(new FileOutputStream(FileDescriptor.out), new Pipe(FileDescriptor.out)::isBroken);
     }
 
     @Override
@@ -81,12 +81,12 @@ public final class Stdout extends OutputStream {
         attempt(buffered::flush);
     }
 
-    /** Flushes; throws {@link ReaderGone} if the reader is gone, even if there was nothing to write. */
+    /** Flushes; throws {@link BrokenPipeException} if the pipe is broken, even if there was nothing to write. */
     public void flushToReader() {
         flush();
-        readerGone |= abandoned.getAsBoolean();
-        if (readerGone) {
-            throw new ReaderGone();
+        broken |= pipeBroken.getAsBoolean();
+        if (broken) {
+            throw new BrokenPipeException();
         }
     }
 
@@ -96,15 +96,15 @@ public final class Stdout extends OutputStream {
     }
 
     /** Reports a failure only once: the buffered bytes are lost, and every later flush would fail again. */
-    private void attempt(Writing writing) {
-        if (readerGone || failed) {
+    private void attempt(IoAction action) {
+        if (broken || failed) {
             return;
         }
         try {
-            writing.run();
+            action.run();
         } catch (IOException e) {
-            readerGone = isBrokenPipe(e);
-            failed = !readerGone;
+            broken = isBrokenPipe(e);
+            failed = !broken;
             if (failed) {
                 throw CommandFailure.failed("cannot write standard output: " + e.getMessage());
             }

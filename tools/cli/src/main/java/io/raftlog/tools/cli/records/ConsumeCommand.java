@@ -37,13 +37,13 @@ import picocli.CommandLine.Parameters;
             "  \\n \\t \\r \\\\ \\xHH as in C; %%%% is a percent sign. (kcat's %%T, the time, is %%d here.)",
             "",
             "-o json, like jsonl, prints an object for each record: topic, partition, offset, leaderEpoch, timestamp,",
-            "key, keyEncoding, value, valueEncoding (utf8, or base64 where bytes are no UTF-8), headers. -o yaml prints",
+            "key, keyEncoding, value, valueEncoding (utf8, or base64 if the bytes are not UTF-8), headers. -o yaml prints",
             "a document for each."
         })
 public final class ConsumeCommand extends Subcommand {
-    private static final Duration POLL = Duration.ofMillis(500);
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
 
-    @Parameters(paramLabel = "TOPIC", description = "Where from.")
+    @Parameters(paramLabel = "TOPIC", description = "The topic to read.")
     String topic;
 
     @Option(
@@ -105,17 +105,17 @@ public final class ConsumeCommand extends Subcommand {
         try (RaftlogClient client = connect();
                 Consumer<byte[], byte[]> consumer =
                         client.consumer(Serdes.bytes(), Serdes.bytes()).build()) {
-            List<TopicPartition> chosen = chosen(Topics.find(this, client, topic));
+            List<TopicPartition> selected = selected(Topics.find(this, client, topic));
             ReadingRange range =
-                    ReadingRange.resolve(consumer, chosen, fromBeginning ? new LogPosition.Start() : from, end());
-            consumer.assign(chosen);
-            chosen.forEach(partition -> consumer.seek(partition, range.from(partition)));
+                    ReadingRange.resolve(consumer, selected, fromBeginning ? new LogPosition.Start() : from, end());
+            consumer.assign(selected);
+            selected.forEach(partition -> consumer.seek(partition, range.from(partition)));
             read(consumer, range, printer);
         } catch (OffsetOutOfRangeException e) {
             throw CommandFailure.of(
                     e.code(),
                     e.reason(),
-                    "begin with what is kept:  raftlog consume " + topic + " --from start",
+                    "start at the earliest offset:  raftlog consume " + topic + " --from start",
                     "or at the end:  raftlog consume " + topic + " --from end");
         }
         return ExitCode.OK;
@@ -132,13 +132,13 @@ public final class ConsumeCommand extends Subcommand {
         }
         try (RaftlogClient client = connect()) {
             Topic found = Topics.find(this, client, topic);
-            new GroupReading(groupId, found, fromBeginning ? new LogPosition.Start() : from, exitAtEnd, count)
+            new GroupConsumeLoop(groupId, found, fromBeginning ? new LogPosition.Start() : from, exitAtEnd, count)
                     .run(client, stdio().out(), printer);
         } catch (OffsetOutOfRangeException e) {
             throw CommandFailure.of(
                     e.code(),
                     e.reason(),
-                    "go on with what is kept:  raftlog group reset-offsets " + Names.shellWord(groupId)
+                    "reset to the earliest offset:  raftlog group reset-offsets " + Names.shellWord(groupId)
                             + " --to start -t " + topic + " --apply");
         }
         return ExitCode.OK;
@@ -147,7 +147,7 @@ public final class ConsumeCommand extends Subcommand {
     private void read(Consumer<byte[], byte[]> consumer, ReadingRange range, RecordPrinter printer) throws IOException {
         long printed = 0;
         while (printed < count && !range.isDone(consumer)) {
-            for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL)) {
+            for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL_TIMEOUT)) {
                 if (printed < count && range.contains(record.topicPartition(), record.offset())) {
                     printer.print(record, stdio().out());
                     printed++;
@@ -179,7 +179,7 @@ public final class ConsumeCommand extends Subcommand {
         }
     }
 
-    private List<TopicPartition> chosen(Topic found) {
+    private List<TopicPartition> selected(Topic found) {
         int all = found.partitions().size();
         for (int partition : partitions) {
             if (partition < 0 || partition >= all) {

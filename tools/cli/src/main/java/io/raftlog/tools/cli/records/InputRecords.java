@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one thread.
  */
 final class InputRecords {
-    private static final int MOST_BYTES_AT_ONCE = 1 << 20;
+    private static final int MAX_CHUNK_BYTES = 1 << 20;
 
     /** Parses one line. An invalid one throws {@link IllegalArgumentException} saying what is wrong with it. */
-    interface Reading {
+    interface Parser {
         LineFormat.Parts read(byte[] line);
     }
 
@@ -28,12 +28,12 @@ final class InputRecords {
     record Input(long line, LineFormat.Parts parts) {}
 
     private final Lines lines;
-    private final Reading reading;
-    private @Nullable CommandFailure misfit;
+    private final Parser parser;
+    private @Nullable CommandFailure invalidLine;
 
-    InputRecords(Lines lines, Reading reading) {
+    InputRecords(Lines lines, Parser parser) {
         this.lines = lines;
-        this.reading = reading;
+        this.parser = parser;
     }
 
     /**
@@ -43,31 +43,31 @@ final class InputRecords {
     List<Input> next() throws IOException {
         List<Input> records = new ArrayList<>();
         int bytes = 0;
-        while (misfit == null && bytes < MOST_BYTES_AT_ONCE && (records.isEmpty() || lines.hasNextAtHand())) {
+        while (invalidLine == null && bytes < MAX_CHUNK_BYTES && (records.isEmpty() || lines.hasBufferedLine())) {
             byte[] line = lines.next();
             if (line == null) {
                 return records;
             }
             bytes += line.length;
             try {
-                records.add(new Input(lines.number(), reading.read(line)));
+                records.add(new Input(lines.number(), parser.read(line)));
             } catch (IllegalArgumentException | ArithmeticException e) {
-                misfit = misfit(lines.number(), String.valueOf(e.getMessage()));
+                invalidLine = invalidLine(lines.number(), String.valueOf(e.getMessage()));
             }
         }
-        if (records.isEmpty() && misfit != null) {
-            throw misfit;
+        if (records.isEmpty() && invalidLine != null) {
+            throw invalidLine;
         }
         return records;
     }
 
-    static CommandFailure misfit(long line, String why) {
+    static CommandFailure invalidLine(long line, String reason) {
         return CommandFailure.usage(
-                "line " + line + " " + why, "the lines before it are sent; this one and what follows is not");
+                "line " + line + " " + reason, "the lines before it are sent; this one and what follows is not");
     }
 
     /** The whole line is the value. The key is the same for all records, or there is none. */
-    static Reading wholeLine(@Nullable String key) {
+    static Parser wholeLine(@Nullable String key) {
         byte[] bytes = key == null ? null : key.getBytes(StandardCharsets.UTF_8);
         return line -> new LineFormat.Parts(bytes, line, null, null);
     }
@@ -76,19 +76,19 @@ final class InputRecords {
      * Refuses the output of {@code consume -o jsonl}: a user who copies a topic wants the records themselves, not
      * values that contain their JSON.
      */
-    static Reading unlessPrinted(Reading reading) {
+    static Parser refusingEnvelopes(Parser parser) {
         return line -> {
             if (RecordLine.is(line)) {
                 throw new IllegalArgumentException(
                         "is a record as consume -o jsonl prints it: add --input-format jsonl to"
                                 + " write that record, or --input-format lines to write the line as a value");
             }
-            return reading.read(line);
+            return parser.read(line);
         };
     }
 
     /** The whole line is the value; the key is one of its JSON fields. */
-    static Reading keyField(JsonField field) {
+    static Parser keyField(JsonField field) {
         return line -> {
             byte[] key = field.of(line)
                     .orElseThrow(() -> new IllegalArgumentException("has no field \"" + field.name() + "\""));
@@ -97,7 +97,7 @@ final class InputRecords {
     }
 
     /** The key ends at the first separator, the value begins after it. */
-    static Reading keySeparator(String separator) {
+    static Parser keySeparator(String separator) {
         LineFormat format = LineFormat.parse("%k" + separator.replace("%", "%%") + "%v");
         return line -> {
             try {
@@ -109,12 +109,12 @@ final class InputRecords {
     }
 
     /** Turns an empty value into a tombstone, also if its line ends in CR LF. */
-    static Reading emptyAsTombstone(Reading reading) {
+    static Parser emptyAsTombstone(Parser parser) {
         return line -> {
-            LineFormat.Parts parts = reading.read(line);
+            LineFormat.Parts parts = parser.read(line);
             boolean onlyLineEnd = Arrays.equals(parts.value(), new byte[] {'\r'})
                     && line[line.length - 1] == '\r'
-                    && isEmpty(reading.read(Arrays.copyOf(line, line.length - 1)));
+                    && isEmpty(parser.read(Arrays.copyOf(line, line.length - 1)));
             return isEmpty(parts) || onlyLineEnd
                     ? new LineFormat.Parts(parts.key(), null, parts.partition(), parts.timestamp(), parts.headers())
                     : parts;

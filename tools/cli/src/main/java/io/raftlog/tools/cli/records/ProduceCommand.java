@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
         description = "Write each line of standard input as a record. Returns once all are on disk on a majority.",
         footer = {
             "",
-            "A record's value is its line without the line feed, byte for byte. Gzip is unpacked.",
+            "A record's value is its line without the line feed, byte for byte. Gzip input is decompressed.",
             "-o json prints one summary, -o jsonl a line for each record with its partition and offset, as soon as it is",
             "acknowledged.",
             "",
@@ -44,7 +44,7 @@ public final class ProduceCommand extends Subcommand {
         JSONL
     }
 
-    @Parameters(paramLabel = "TOPIC", description = "Where to.")
+    @Parameters(paramLabel = "TOPIC", description = "The topic to write to.")
     String topic;
 
     @Option(names = "--input", paramLabel = "FILE", description = "Read this file instead of standard input.")
@@ -119,8 +119,8 @@ public final class ProduceCommand extends Subcommand {
     protected ExitCode run() throws Exception {
         List<Header> parsedHeaders =
                 headers.stream().map(ProduceCommand::header).toList();
-        InputRecords.Reading reading = reading();
-        long begun = System.nanoTime();
+        InputRecords.Parser parser = parser();
+        long startNanos = System.nanoTime();
         try (Lines lines = open();
                 RaftlogClient client = connect()) {
             int partitions = Topics.find(this, client, topic).partitions().size();
@@ -130,20 +130,20 @@ public final class ProduceCommand extends Subcommand {
                         "topic \"" + topic + "\" has partitions 0 to " + (partitions - 1) + ", not " + partition);
             }
             ProduceReport report = new ProduceReport(topic, stdio().out(), output().format());
-            InputRecords records = new InputRecords(lines, reading);
+            InputRecords records = new InputRecords(lines, parser);
             if (dryRun) {
-                for (List<InputRecords.Input> some = records.next(); !some.isEmpty(); some = records.next()) {
-                    some.forEach(report::sent);
+                for (List<InputRecords.Input> chunk = records.next(); !chunk.isEmpty(); chunk = records.next()) {
+                    chunk.forEach(report::sent);
                 }
             } else {
                 send(client, records, parsedHeaders, report);
             }
-            report.finish(output(), Duration.ofNanos(System.nanoTime() - begun), dryRun);
+            report.finish(output(), Duration.ofNanos(System.nanoTime() - startNanos), dryRun);
         }
         return ExitCode.OK;
     }
 
-    private void send(RaftlogClient client, InputRecords records, List<Header> sameHeaders, ProduceReport report)
+    private void send(RaftlogClient client, InputRecords records, List<Header> commonHeaders, ProduceReport report)
             throws Exception {
         try (Producer<byte[], byte[]> producer = client.producer(Serdes.bytes(), Serdes.bytes())
                         .compression(codec)
@@ -154,11 +154,11 @@ public final class ProduceCommand extends Subcommand {
             // On Ctrl-C: records that were read are still sent and acknowledged.
             Thread onInterrupt = new Thread(producer::close, "interrupted");
             Runtime.getRuntime().addShutdownHook(onInterrupt);
-            new Sending(
+            new ProduceLoop(
                             records,
                             input -> {
                                 progress.at(report.acknowledged());
-                                return producer.send(record(input.parts(), sameHeaders));
+                                return producer.send(record(input.parts(), commonHeaders));
                             },
                             report)
                     .run();
@@ -166,11 +166,11 @@ public final class ProduceCommand extends Subcommand {
         }
     }
 
-    private ProducerRecord<byte[], byte[]> record(LineFormat.Parts parts, List<Header> sameHeaders) {
+    private ProducerRecord<byte[], byte[]> record(LineFormat.Parts parts, List<Header> commonHeaders) {
         Integer chosen = parts.partition() == null ? partition : parts.partition();
         List<Header> all = Stream.concat(
                         parts.headers().stream().map(header -> Header.of(header.key(), header.value())),
-                        sameHeaders.stream())
+                        commonHeaders.stream())
                 .toList();
         return new ProducerRecord<>(topic, chosen, parts.timestamp(), parts.key(), parts.value(), all);
     }
@@ -186,12 +186,12 @@ public final class ProduceCommand extends Subcommand {
         }
     }
 
-    private InputRecords.Reading reading() {
+    private InputRecords.Parser parser() {
         boolean isRecords = inputFormat == InputFormat.JSONL;
-        long ways = Stream.of(key, keyField, keySeparator, format, isRecords ? inputFormat : null)
+        long keyOptions = Stream.of(key, keyField, keySeparator, format, isRecords ? inputFormat : null)
                 .filter(way -> way != null)
                 .count();
-        if (ways > 1) {
+        if (keyOptions > 1) {
             throw CommandFailure.usage("of -k, --key-field, --key-separator, -f and --input-format jsonl only one can"
                     + " say what the key is");
         }
@@ -199,14 +199,14 @@ public final class ProduceCommand extends Subcommand {
             throw CommandFailure.usage("--keep-partitions needs lines that name one: --input-format jsonl");
         }
         try {
-            InputRecords.Reading reading = chosen();
-            return tombstone ? InputRecords.emptyAsTombstone(reading) : reading;
+            InputRecords.Parser parser = chosen();
+            return tombstone ? InputRecords.emptyAsTombstone(parser) : parser;
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
         }
     }
 
-    private InputRecords.Reading chosen() {
+    private InputRecords.Parser chosen() {
         if (keyField != null) {
             return InputRecords.keyField(new JsonField(keyField));
         }
@@ -219,8 +219,8 @@ public final class ProduceCommand extends Subcommand {
         if (inputFormat == InputFormat.JSONL) {
             return line -> RecordLine.read(line, keepPartitions);
         }
-        InputRecords.Reading whole = InputRecords.wholeLine(key);
-        return inputFormat == null ? InputRecords.unlessPrinted(whole) : whole;
+        InputRecords.Parser whole = InputRecords.wholeLine(key);
+        return inputFormat == null ? InputRecords.refusingEnvelopes(whole) : whole;
     }
 
     private static Header header(String text) {

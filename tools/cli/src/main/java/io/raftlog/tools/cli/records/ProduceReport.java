@@ -35,7 +35,7 @@ final class ProduceReport {
     /** The shape of a line of {@code -o jsonl}. */
     private record Acknowledged(String topic, int partition, long offset, long timestamp, boolean duplicate) {}
 
-    private static final int MOST_LINES_NAMED = 20;
+    private static final int MAX_REPORTED_LINES = 20;
 
     private final String topic;
     private final Stdout stdout;
@@ -62,10 +62,10 @@ final class ProduceReport {
     }
 
     /** @param metadata null if the record failed, or for a dry run */
-    void answered(long line, @Nullable RecordMetadata metadata, @Nullable Throwable problem) {
+    void completed(long line, @Nullable RecordMetadata metadata, @Nullable Throwable problem) {
         if (metadata == null) {
             failed++;
-            if (failedLines.size() < MOST_LINES_NAMED) {
+            if (failedLines.size() < MAX_REPORTED_LINES) {
                 failedLines.add(line);
             }
             failure = failure == null ? problem : failure;
@@ -112,8 +112,8 @@ final class ProduceReport {
         return acknowledged;
     }
 
-    /** The number of records without an answer. */
-    long unanswered() {
+    /** The number of records that are neither acknowledged nor failed. */
+    long inFlight() {
         return read - acknowledged - failed;
     }
 

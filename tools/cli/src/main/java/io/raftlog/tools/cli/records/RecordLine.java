@@ -34,7 +34,7 @@ final class RecordLine {
             "valueEncoding",
             "headers");
     private static final Set<String> HEADER_FIELDS = Set.of("key", "value", "valueEncoding");
-    private static final byte[] BEGINNING = "{\"topic\":".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] PREFIX = "{\"topic\":".getBytes(StandardCharsets.US_ASCII);
 
     private RecordLine() {}
 
@@ -53,8 +53,7 @@ final class RecordLine {
     /** Whether the line has exactly the fields that {@code consume -o jsonl} prints. */
     static boolean is(byte[] line) {
         // A quick check that is enough for nearly all lines.
-        if (line.length < BEGINNING.length
-                || !Arrays.equals(line, 0, BEGINNING.length, BEGINNING, 0, BEGINNING.length)) {
+        if (line.length < PREFIX.length || !Arrays.equals(line, 0, PREFIX.length, PREFIX, 0, PREFIX.length)) {
             return false;
         }
         try {
@@ -92,8 +91,8 @@ final class RecordLine {
         }
         String text = text(value, name);
         JsonNode encoding = object.get(name + "Encoding");
-        String how = encoding == null ? "utf8" : encoding.asText();
-        return switch (how) {
+        String encodingName = encoding == null ? "utf8" : encoding.asText();
+        return switch (encodingName) {
             case "utf8" -> utf8(text, name);
             case "base64" -> Base64.getDecoder().decode(text);
             default -> throw new IllegalArgumentException("has a " + name + "Encoding that is not utf8 or base64");

@@ -24,7 +24,7 @@ public interface RecordPrinter {
         return (record, out) -> format.write(view(record), out);
     }
 
-    /** A printer for one of the formats for programs. */
+    /** A printer for a machine-readable format. */
     static RecordPrinter objects(OutputFormat format) {
         return (record, out) -> new Output(out, format).printNext(Envelope.of(view(record)));
     }

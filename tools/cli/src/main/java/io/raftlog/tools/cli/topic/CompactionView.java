@@ -11,7 +11,7 @@ import java.util.TreeMap;
  * The output of {@code topic compact}.
  *
  * @param done whether all requested compaction is finished
- * @param silentNodes the nodes that did not answer, with the reason
+ * @param silentNodes the nodes that did not respond, with the reason
  */
 record CompactionView(String topic, boolean done, List<Replica> replicas, Map<Integer, String> silentNodes) {
     /**
@@ -41,7 +41,7 @@ record CompactionView(String topic, boolean done, List<Replica> replicas, Map<In
         }
         return replica.working()
                 ? "compacting"
-                : "waits until the Raft log lets go of offset " + replica.touchableOffset();
+                : "waiting for the Raft log to release offset " + replica.touchableOffset();
     }
 
     /** The table output. */
@@ -52,7 +52,7 @@ record CompactionView(String topic, boolean done, List<Replica> replicas, Map<In
             table.row(replica.partition(), replica.node(), replica.compactedBelow(), replica.end(), replica.state());
         }
         lines.addAll(table.lines());
-        silentNodes.forEach((node, why) -> lines.add("node " + node + " did not answer: " + why));
+        silentNodes.forEach((node, why) -> lines.add("node " + node + " did not respond: " + why));
         return lines;
     }
 }

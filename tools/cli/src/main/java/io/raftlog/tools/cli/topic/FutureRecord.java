@@ -23,12 +23,12 @@ import java.util.stream.Collectors;
  * @param offset of the first such record in the partition
  */
 record FutureRecord(int partition, long offset, String timestamp) {
-    private static final Duration TOLERATED = Duration.ofHours(1);
+    private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
 
-    /** Asks the partitions that have a leader. Returns none if one of them does not answer. */
+    /** Queries the partitions that have a leader. Returns none if one of them does not respond. */
     static List<FutureRecord> of(RaftlogClient client, TopicDescription description) {
-        Instant future = Instant.now().plus(TOLERATED);
-        Map<TopicPartition, Instant> asked = description.partitions().stream()
+        Instant future = Instant.now().plus(MAX_CLOCK_SKEW);
+        Map<TopicPartition, Instant> timestamps = description.partitions().stream()
                 .filter(partition -> partition.leaderStatus().isPresent())
                 .map(partition -> new TopicPartition(
                         description.topic().name(), partition.layout().partition()))
@@ -37,7 +37,7 @@ record FutureRecord(int partition, long offset, String timestamp) {
         try (Consumer<byte[], byte[]> consumer =
                 client.consumer(Serdes.bytes(), Serdes.bytes()).build()) {
             for (Map.Entry<TopicPartition, Optional<OffsetAndTimestamp>> each :
-                    consumer.offsetsForTimes(asked).entrySet()) {
+                    consumer.offsetsForTimes(timestamps).entrySet()) {
                 each.getValue()
                         .map(record -> new FutureRecord(
                                 each.getKey().partition(),
@@ -45,7 +45,7 @@ record FutureRecord(int partition, long offset, String timestamp) {
                                 Instant.ofEpochMilli(record.timestamp()).toString()))
                         .ifPresent(found::add);
             }
-        } catch (RaftlogException leaderIsGone) {
+        } catch (RaftlogException leaderUnavailable) {
             // The description reports that problem already.
             return List.of();
         }
@@ -55,7 +55,7 @@ record FutureRecord(int partition, long offset, String timestamp) {
     List<String> lines(String topic) {
         return List.of(
                 "future record  partition " + partition + ", offset " + offset + " is dated " + timestamp
-                        + ": it and those beside it stay longer than retention.ms says",
+                        + ": its segment is kept longer than retention.ms",
                 "               delete all up to it: raftlog topic trim " + topic + " --partition " + partition
                         + " --before " + (offset + 1));
     }

@@ -13,14 +13,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 
 /**
- * A transaction that readers of a topic wait for, longer than is usual.
+ * A long-running transaction that holds back a topic's last stable offset.
  *
  * @param partitions of the topic
  */
 record LongTransaction(String id, long ageMs, List<Integer> partitions) {
-    private static final Duration USUAL = Duration.ofSeconds(5);
+    private static final Duration MIN_REPORTED_AGE = Duration.ofSeconds(5);
 
-    /** Returns none if they cannot be listed: a node may be of a version without transactions. */
+    /** Returns none if they cannot be listed, so that {@code topic describe} still succeeds. */
     static List<LongTransaction> of(Subcommand command, RaftlogClient client, String topic) throws Exception {
         try {
             return of(command.await(client.admin().listTransactions()), topic);
@@ -34,7 +34,7 @@ record LongTransaction(String id, long ageMs, List<Integer> partitions) {
 
     static List<LongTransaction> of(List<TransactionListing> all, String topic) {
         return all.stream()
-                .filter(listed -> listed.age().compareTo(USUAL) > 0)
+                .filter(listed -> listed.age().compareTo(MIN_REPORTED_AGE) > 0)
                 .map(listed -> new LongTransaction(listed.id(), listed.age().toMillis(), partitions(listed, topic)))
                 .filter(transaction -> !transaction.partitions().isEmpty())
                 .toList();
@@ -52,6 +52,6 @@ record LongTransaction(String id, long ageMs, List<Integer> partitions) {
         return List.of(
                 "readers of " + partitions.stream().map(String::valueOf).collect(Collectors.joining(","))
                         + " wait for a transaction that began " + Units.duration(Duration.ofMillis(ageMs)) + " ago",
-                "  see whose it is: raftlog transaction describe " + Names.shellWord(id));
+                "  show its owner: raftlog transaction describe " + Names.shellWord(id));
     }
 }

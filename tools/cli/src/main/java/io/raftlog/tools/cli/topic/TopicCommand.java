@@ -1,21 +1,251 @@
 package io.raftlog.tools.cli.topic;
 
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.client.admin.NewTopic;
+import io.raftlog.client.admin.Topic;
+import io.raftlog.client.admin.TopicChange;
+import io.raftlog.client.admin.TopicDescription;
+import io.raftlog.protocol.Names;
+import io.raftlog.tools.cli.command.ChangingSubcommand;
+import io.raftlog.tools.cli.command.Subcommand;
+import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.cli.output.Table;
 import io.raftlog.tools.cli.records.ConsumeCommand;
 import io.raftlog.tools.cli.records.ProduceCommand;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 @Command(
         name = "topic",
         description = "Create, show, change and delete topics; write and read records.",
         subcommands = {
-            TopicCreate.class,
-            TopicList.class,
-            TopicDescribe.class,
-            TopicAlter.class,
-            TopicDelete.class,
+            TopicCommand.Create.class,
+            TopicCommand.ListTopics.class,
+            TopicCommand.Describe.class,
+            TopicCommand.Alter.class,
+            TopicCommand.Delete.class,
             TopicTrim.class,
             TopicCompact.class,
             ProduceCommand.class,
             ConsumeCommand.class
         })
-public final class TopicCommand {}
+public final class TopicCommand {
+    @Command(name = "create", description = "Create a topic.")
+    static final class Create extends Subcommand {
+        @Parameters(paramLabel = "TOPIC", description = "The topic name: " + Names.RULE + ".")
+        String topic;
+
+        @Option(
+                names = {"-p", "--partitions"},
+                paramLabel = "COUNT",
+                description = "Default: the cluster's default.partitions.")
+        @Nullable
+        Integer partitions;
+
+        @Option(
+                names = {"-r", "--replicas", "--replication-factor"},
+                paramLabel = "COUNT",
+                description = "Replication factor. Default: the cluster's default.replication.factor.")
+        @Nullable
+        Integer replicas;
+
+        @Option(
+                names = {"-c", "--config"},
+                paramLabel = "KEY=VALUE",
+                description = "A configuration of the topic. May be repeated.")
+        Map<String, String> configs = Map.of();
+
+        @Option(names = "--dry-run", description = "Only check whether it could be created.")
+        boolean dryRun;
+
+        @Override
+        protected ExitCode run() throws Exception {
+            NewTopic newTopic = newTopic();
+            try (RaftlogClient client = connect()) {
+                Topic created =
+                        await(client.admin().createTopic(newTopic, dryRun ? ChangeMode.DRY_RUN : ChangeMode.APPLY));
+                output().print(
+                                created,
+                                it -> List.of(
+                                        (dryRun ? "would create " : "created ") + TopicDescriptionView.heading(it)));
+            }
+            return ExitCode.OK;
+        }
+
+        private NewTopic newTopic() {
+            try {
+                NewTopic newTopic = NewTopic.of(topic).withConfigs(configs);
+                newTopic = partitions == null ? newTopic : newTopic.withPartitions(partitions);
+                return replicas == null ? newTopic : newTopic.withReplicationFactor(replicas);
+            } catch (IllegalArgumentException e) {
+                throw CommandFailure.usage(String.valueOf(e.getMessage()));
+            }
+        }
+    }
+
+    @Command(name = "list", description = "List all topics.")
+    static final class ListTopics extends Subcommand {
+        @Override
+        protected ExitCode run() throws Exception {
+            try (RaftlogClient client = connect()) {
+                List<Topic> topics = await(client.admin().listTopics());
+                if (topics.isEmpty() && output().format().isText()) {
+                    say("no topics yet; create one:  raftlog topic create orders");
+                } else {
+                    output().print(topics, this::table);
+                }
+            }
+            return ExitCode.OK;
+        }
+
+        private List<String> table(List<Topic> topics) {
+            Table table = output().isWide()
+                    ? new Table("TOPIC", "PARTITIONS", "REPLICAS", "LEADERLESS", "CREATED", "ID", "CONFIGS")
+                    : new Table("TOPIC", "PARTITIONS", "REPLICAS", "LEADERLESS");
+            for (Topic topic : topics) {
+                long leaderless = topic.partitions().stream()
+                        .filter(partition -> partition.leader().isEmpty())
+                        .count();
+                if (output().isWide()) {
+                    table.row(
+                            topic.name(),
+                            topic.partitions().size(),
+                            topic.replicationFactor(),
+                            leaderless,
+                            topic.createdAt()
+                                    .map(at -> at.truncatedTo(ChronoUnit.SECONDS))
+                                    .orElse(null),
+                            topic.id(),
+                            topic.configs());
+                } else {
+                    table.row(topic.name(), topic.partitions().size(), topic.replicationFactor(), leaderless);
+                }
+            }
+            return table.lines();
+        }
+    }
+
+    @Command(
+            name = "describe",
+            description = "Show a topic: its durability, its retention, and the state of its partitions.")
+    static final class Describe extends Subcommand {
+        @Parameters(paramLabel = "TOPIC", description = "The topic name.")
+        String topic;
+
+        @Override
+        protected ExitCode run() throws Exception {
+            try (RaftlogClient client = connect()) {
+                TopicDescription description = await(client.admin().describeTopic(topic));
+                TopicDescriptionView view = TopicDescriptionView.of(description, FutureRecord.of(client, description));
+                output().print(view, TopicDescriptionView::lines);
+                for (LongTransaction transaction : LongTransaction.of(this, client, topic)) {
+                    transaction.lines().forEach(this::print);
+                }
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(name = "alter", description = "Change a topic's configuration, or give it more partitions.")
+    static final class Alter extends ChangingSubcommand {
+        @Parameters(paramLabel = "TOPIC", description = "The topic name.")
+        String topic;
+
+        @Option(
+                names = {"-c", "--config", "--set"},
+                paramLabel = "KEY=VALUE",
+                description = "Set a configuration. May be repeated.")
+        Map<String, String> set = Map.of();
+
+        @Option(
+                names = "--unset",
+                paramLabel = "KEY",
+                description = "Reset a configuration to its default. May be repeated.")
+        List<String> unset = List.of();
+
+        @Option(
+                names = {"-p", "--partitions"},
+                paramLabel = "COUNT",
+                description = "The new number of partitions, which can only grow. Keys then map to other partitions.")
+        @Nullable
+        Integer partitions;
+
+        @Option(
+                names = {"--accept-key-order-break", "--i-know-order-breaks"},
+                description = "Required with --partitions: records of one key lose their order across the change.")
+        boolean acceptKeyOrderBreak;
+
+        @Option(names = "--dry-run", description = "Only check whether it could be changed.")
+        boolean dryRun;
+
+        @Override
+        protected ExitCode run() throws Exception {
+            if (set.isEmpty() && unset.isEmpty() && partitions == null) {
+                throw CommandFailure.usage(
+                        "nothing to change", "name it:  raftlog topic alter " + topic + " -c KEY=VALUE, or -p COUNT");
+            }
+            TopicChange change = change();
+            try (RaftlogClient client = connect()) {
+                Topic changed =
+                        await(client.admin().alterTopic(change, dryRun ? ChangeMode.DRY_RUN : ChangeMode.APPLY));
+                output().print(
+                                changed,
+                                it -> List.of((dryRun ? "would change " : "changed ")
+                                        + TopicDescriptionView.heading(it)
+                                        + (it.configs().isEmpty() ? "" : " · " + it.configs())));
+            }
+            return ExitCode.OK;
+        }
+
+        private TopicChange change() {
+            try {
+                TopicChange change = TopicChange.of(topic);
+                for (Map.Entry<String, String> config : set.entrySet()) {
+                    change = change.withConfig(config.getKey(), config.getValue());
+                }
+                for (String key : unset) {
+                    change = change.withoutConfig(key);
+                }
+                change = partitions == null ? change : change.withPartitions(partitions);
+                return acceptKeyOrderBreak ? change.acceptingKeyOrderBreak() : change;
+            } catch (IllegalArgumentException e) {
+                throw CommandFailure.usage(String.valueOf(e.getMessage()));
+            }
+        }
+    }
+
+    @Command(name = "delete", description = "Delete a topic and all its records.")
+    static final class Delete extends ChangingSubcommand {
+        /** The shape in {@code -o json}. */
+        private record DeletedTopic(String name, boolean deleted) {}
+
+        @Parameters(paramLabel = "TOPIC", description = "The topic name.")
+        String topic;
+
+        @Option(names = "--dry-run", description = "Only check whether it could be deleted.")
+        boolean dryRun;
+
+        @Override
+        protected ExitCode run() throws Exception {
+            try (RaftlogClient client = connect()) {
+                // An unknown topic is reported before the user is asked to confirm.
+                await(client.admin().deleteTopic(topic, ChangeMode.DRY_RUN));
+                if (!dryRun) {
+                    confirm("This deletes the topic " + topic + " and all its records.", topic);
+                    await(client.admin().deleteTopic(topic));
+                }
+                output().print(
+                                new DeletedTopic(topic, !dryRun),
+                                it -> List.of((dryRun ? "would delete " : "deleted ") + it.name()));
+            }
+            return ExitCode.OK;
+        }
+    }
+}

@@ -19,11 +19,11 @@ import picocli.CommandLine.Parameters;
         description = "Show how far a topic is compacted, or compact it now.",
         footer = {"", "Exit code 0, or 5 if --wait ended before every replica was compacted."})
 final class TopicCompact extends ChangingSubcommand {
-    private static final long LOOK_AGAIN_MS = 300;
-    /** A node that was restarted has forgotten the request, and one that was behind may have compacted too little. */
-    private static final long ASK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long POLL_INTERVAL_MS = 300;
+    /** The request is repeated: a restarted node has lost it, and a lagging one may have compacted too little. */
+    private static final long RESEND_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    @Parameters(paramLabel = "TOPIC", description = "Its name; its cleanup.policy must include compact.")
+    @Parameters(paramLabel = "TOPIC", description = "The topic; its cleanup.policy must include compact.")
     String topic;
 
     @Option(names = "--now", description = "Compact everything that is committed now, even if that frees little space.")
@@ -36,7 +36,7 @@ final class TopicCompact extends ChangingSubcommand {
             paramLabel = "DURATION",
             description = "Wait up to this long until every replica is compacted; 10m if no time is given.")
     @Nullable
-    Duration patience;
+    Duration waitTimeout;
 
     @Option(names = "--dry-run", description = "With --now: only show how far it is compacted.")
     boolean dryRun;
@@ -44,22 +44,22 @@ final class TopicCompact extends ChangingSubcommand {
     @Override
     protected ExitCode run() throws Exception {
         try (RaftlogClient client = connect()) {
-            CompactionReport first = ask(client, now && !dryRun);
+            CompactionReport first = request(client, now && !dryRun);
             if (now && dryRun) {
                 output().print(CompactionView.of(topic, first, first.done()), view -> withPlan(view.lines()));
                 return ExitCode.OK;
             }
             CompactionReport last =
-                    patience == null ? first : waitFor(client, first, System.nanoTime() + patience.toNanos());
+                    waitTimeout == null ? first : awaitDone(client, first, System.nanoTime() + waitTimeout.toNanos());
             boolean done = isDone(last, first);
             output().print(CompactionView.of(topic, last, done), CompactionView::lines);
-            return patience == null || done ? ExitCode.OK : ExitCode.CHECK_FAILED;
+            return waitTimeout == null || done ? ExitCode.OK : ExitCode.CHECK_FAILED;
         }
     }
 
-    private CompactionReport ask(RaftlogClient client, boolean withoutDelay) throws Exception {
+    private CompactionReport request(RaftlogClient client, boolean compactNow) throws Exception {
         return await(
-                withoutDelay ? client.admin().compactNow(topic) : client.admin().compaction(topic));
+                compactNow ? client.admin().compactNow(topic) : client.admin().compaction(topic));
     }
 
     private boolean isDone(CompactionReport last, CompactionReport first) {
@@ -72,18 +72,18 @@ final class TopicCompact extends ChangingSubcommand {
         return lines;
     }
 
-    private CompactionReport waitFor(RaftlogClient client, CompactionReport first, long deadline) throws Exception {
+    private CompactionReport awaitDone(RaftlogClient client, CompactionReport first, long deadline) throws Exception {
         CompactionReport report = first;
         long total = report.replicas().stream()
                 .mapToLong(CompactionReport.Replica::highWatermark)
                 .sum();
         try (Progress progress = Progress.of(stdio(), topic, "offsets", total)) {
-            long asked = System.nanoTime();
+            long lastSentNanos = System.nanoTime();
             while (!isDone(report, first) && System.nanoTime() < deadline) {
-                Thread.sleep(LOOK_AGAIN_MS);
-                boolean again = now && System.nanoTime() - asked >= ASK_AGAIN_NANOS;
-                asked = again ? System.nanoTime() : asked;
-                report = ask(client, again);
+                Thread.sleep(POLL_INTERVAL_MS);
+                boolean resend = now && System.nanoTime() - lastSentNanos >= RESEND_INTERVAL_NANOS;
+                lastSentNanos = resend ? System.nanoTime() : lastSentNanos;
+                report = request(client, resend);
                 progress.at(report.replicas().stream()
                         .mapToLong(CompactionReport.Replica::firstDirtyOffset)
                         .sum());

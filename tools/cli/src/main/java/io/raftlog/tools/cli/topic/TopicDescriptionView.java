@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The output of {@code topic describe}: the topic's own fields, and values from the partition leaders.
  *
- * @param records in all partitions; null if a leader did not answer
- * @param sizeBytes of one replica of each partition; null if a leader did not answer
+ * @param records in all partitions; null if a leader did not respond
+ * @param sizeBytes of one replica of each partition; null if a leader did not respond
  * @param acknowledgedOn the number of replicas that have a record on disk before it is acknowledged
  * @param futureRecords the first one of each partition that has any
  */
@@ -36,12 +36,12 @@ record TopicDescriptionView(
      * A replica counts as behind if its leader has not heard from it for longer than this, or is this many entries
      * ahead.
      */
-    private static final Duration SILENT = Duration.ofSeconds(4);
+    private static final Duration MAX_SILENCE = Duration.ofSeconds(4);
 
-    private static final long FAR_BEHIND_ENTRIES = 100;
+    private static final long MAX_LAG_ENTRIES = 100;
 
     /**
-     * @param firstOffset the first offset kept; null, like all below, if the leader did not answer
+     * @param firstOffset the first offset kept; null, like all below, if the leader did not respond
      * @param state {@code ok}, {@code no leader}, {@code not writable yet}, or what is wrong with which replica
      */
     record Partition(
@@ -54,11 +54,11 @@ record TopicDescriptionView(
 
     record Follower(int nodeId, long entriesBehind, long lastContactMs) {
         boolean isBehind() {
-            return entriesBehind >= FAR_BEHIND_ENTRIES || lastContactMs >= SILENT.toMillis();
+            return entriesBehind >= MAX_LAG_ENTRIES || lastContactMs >= MAX_SILENCE.toMillis();
         }
 
-        String complaint() {
-            return lastContactMs >= SILENT.toMillis()
+        String problem() {
+            return lastContactMs >= MAX_SILENCE.toMillis()
                     ? nodeId + " silent for " + Units.duration(Duration.ofMillis(lastContactMs))
                     : nodeId + " behind by " + Units.count(entriesBehind) + " entries";
         }
@@ -97,19 +97,19 @@ record TopicDescriptionView(
 
     private static String state(
             Optional<ReplicaStatus> status, List<Follower> followers, Map<Integer, String> quarantined) {
-        List<String> complaints = new ArrayList<>();
+        List<String> problems = new ArrayList<>();
         if (status.isEmpty()) {
-            complaints.add("no leader");
+            problems.add("no leader");
         } else if (!status.get().writable()) {
-            complaints.add("not writable yet");
+            problems.add("not writable yet");
         } else {
             followers.stream()
                     .filter(follower -> follower.isBehind() && !quarantined.containsKey(follower.nodeId()))
-                    .map(Follower::complaint)
-                    .forEach(complaints::add);
+                    .map(Follower::problem)
+                    .forEach(problems::add);
         }
-        new TreeMap<>(quarantined).forEach((node, reason) -> complaints.add(node + " quarantined: " + reason));
-        return complaints.isEmpty() ? "ok" : String.join(", ", complaints);
+        new TreeMap<>(quarantined).forEach((node, reason) -> problems.add(node + " quarantined: " + reason));
+        return problems.isEmpty() ? "ok" : String.join(", ", problems);
     }
 
     /** As {@code orders   6 partitions · 3 replicas}. */
@@ -155,7 +155,7 @@ record TopicDescriptionView(
         return lines;
     }
 
-    /** What was set for the sake of Kafka's tools is not among what holds. */
+    /** Marks configs that are accepted for compatibility with Kafka's tools but have no effect. */
     private String setting(Map.Entry<String, String> config) {
         return config + (topic.effectiveConfigs().containsKey(config.getKey()) ? "" : " (without effect)");
     }

@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
         description = "Delete the oldest records of a topic. Shows what would be deleted; --apply deletes it.",
         footer = {"", "The records are deleted from all replicas. The offsets of other records do not change."})
 final class TopicTrim extends ChangingSubcommand {
-    @Parameters(paramLabel = "TOPIC", description = "Its name.")
+    @Parameters(paramLabel = "TOPIC", description = "The topic name.")
     String topic;
 
     @Option(

@@ -1,9 +1,133 @@
 package io.raftlog.tools.cli.transaction;
 
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.Admin;
+import io.raftlog.client.admin.GroupDescription;
+import io.raftlog.client.admin.TransactionListing;
+import io.raftlog.client.error.RefusedException;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tools.cli.command.ChangingSubcommand;
+import io.raftlog.tools.cli.command.Subcommand;
+import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.cli.output.Table;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 @Command(
         name = "transaction",
         description = "Show transactions that have not ended, and abort them.",
-        subcommands = {TransactionList.class, TransactionDescribe.class, TransactionAbort.class})
-public final class TransactionCommand {}
+        subcommands = {
+            TransactionCommand.ListTransactions.class,
+            TransactionCommand.Describe.class,
+            TransactionCommand.Abort.class
+        })
+public final class TransactionCommand {
+    @Command(name = "list", description = "List the transactions that readers may wait for, the oldest first.")
+    static final class ListTransactions extends Subcommand {
+        @Override
+        protected ExitCode run() throws Exception {
+            try (RaftlogClient client = connect()) {
+                List<TransactionView> open = await(client.admin().listTransactions()).stream()
+                        .map(TransactionView::of)
+                        .toList();
+                if (open.isEmpty() && output().format().isText()) {
+                    say("no transaction is open");
+                } else {
+                    output().print(open, ListTransactions::table);
+                }
+            }
+            return ExitCode.OK;
+        }
+
+        private static List<String> table(List<TransactionView> open) {
+            Table table = new Table("TRANSACTION", "STATE", "AGE", "ABORTED IN", "PARTITIONS");
+            open.forEach(each -> table.row(
+                    each.id(), each.state(), each.age(), each.abortedIn(), String.join(",", each.partitions())));
+            return table.lines();
+        }
+    }
+
+    @Command(
+            name = "describe",
+            description = "Show a transaction that has not ended: its owner, its age, and its partitions.")
+    static final class Describe extends Subcommand {
+        @Parameters(paramLabel = "TRANSACTION", description = "The transaction id, as in transaction list.")
+        String id;
+
+        @Override
+        protected ExitCode run() throws Exception {
+            try (RaftlogClient client = connect()) {
+                TransactionListing found = find(this, client.admin(), id);
+                TransactionView view = TransactionView.of(found);
+                Optional<GroupDescription.Member> member = member(client.admin(), found);
+                output().print(member.map(view::of).orElse(view), TransactionView::lines);
+            }
+            return ExitCode.OK;
+        }
+
+        static TransactionListing find(Subcommand command, Admin admin, String id) throws Exception {
+            return command.await(admin.listTransactions()).stream()
+                    .filter(listed -> listed.id().equals(id))
+                    .findFirst()
+                    .orElseThrow(() -> CommandFailure.of(
+                            ErrorCode.NOT_FOUND,
+                            "no transaction of \"" + id + "\" is open or ending",
+                            "list them:  raftlog transaction list"));
+        }
+
+        private Optional<GroupDescription.Member> member(Admin admin, TransactionListing found) throws Exception {
+            if (found.member().isEmpty()) {
+                return Optional.empty();
+            }
+            TransactionListing.Member owner = found.member().get();
+            try {
+                return await(admin.describeGroup(owner.groupId())).members().stream()
+                        .filter(member -> member.memberId().equals(owner.memberId()))
+                        .findFirst();
+            } catch (ExecutionException e) {
+                if (e.getCause() instanceof RefusedException refused && refused.code() == ErrorCode.UNKNOWN_GROUP) {
+                    return Optional.empty();
+                }
+                throw e;
+            }
+        }
+    }
+
+    @Command(
+            name = "abort",
+            description = {
+                "Abort an open transaction, so that readers need not wait for its timeout.",
+                "What it has written is never read. A running Kafka producer is fenced; a group member that"
+                        + " processes records recovers automatically."
+            })
+    static final class Abort extends ChangingSubcommand {
+        @Parameters(paramLabel = "TRANSACTION", description = "The transaction id, as in transaction list.")
+        String id;
+
+        @Option(names = "--dry-run", description = "Only check whether it is open.")
+        boolean dryRun;
+
+        /** The shape of {@code -o json}. */
+        private record Aborted(String id, boolean aborted) {}
+
+        @Override
+        protected ExitCode run() throws Exception {
+            try (RaftlogClient client = connect()) {
+                TransactionView found = TransactionView.of(Describe.find(this, client.admin(), id));
+                if (!dryRun) {
+                    confirm("This drops what " + id + " has written in " + found.age() + ".", id);
+                    await(client.admin().abortTransaction(id));
+                }
+                output().print(
+                                new Aborted(id, !dryRun),
+                                view -> List.of((dryRun ? "would abort " : "aborted ") + view.id()));
+            }
+            return ExitCode.OK;
+        }
+    }
+}

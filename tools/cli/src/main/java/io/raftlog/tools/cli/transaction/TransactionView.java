@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param state {@code open}, {@code committing} or {@code aborting}
  * @param abortedInMs null once it is decided
  * @param groupId null for a Kafka producer's, as is the member
- * @param client where the member runs; null if it has left its group, or was not asked for
+ * @param client where the member runs; null if it has left its group, or was not looked up
  * @param partitions as {@code booked/0}
  */
 record TransactionView(

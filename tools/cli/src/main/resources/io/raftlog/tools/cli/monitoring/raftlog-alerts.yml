@@ -7,22 +7,22 @@ groups:
     expr: up{job="raftlog"} == 0
     for: 1m
     labels: {severity: critical}
-    annotations: {summary: "{{ $labels.instance }} does not answer", run: "raftlog cluster health"}
+    annotations: {summary: "{{ $labels.instance }} is unreachable", run: "raftlog cluster health"}
   - alert: RaftlogMetadataWithoutLeader
     expr: sum by (cluster) (raftlog_metadata_leader) == 0
     for: 30s
     labels: {severity: critical}
-    annotations: {summary: "no topic, node or group can be changed", run: "raftlog cluster health"}
+    annotations: {summary: "the metadata group has no leader: no topic, node or group can be changed", run: "raftlog cluster health"}
   - alert: RaftlogPartitionsWithoutLeader
     expr: max by (cluster) (raftlog_partitions_without_leader) > 0
     for: 15s
     labels: {severity: critical}
-    annotations: {summary: "{{ $value }} partitions take no records", run: "raftlog partition list"}
+    annotations: {summary: "{{ $value }} partitions have no leader", run: "raftlog partition list"}
   - alert: RaftlogReplicasMissing
     expr: sum by (cluster) (raftlog_partitions_replica_missing) > 0
     for: 5m
     labels: {severity: warning}
-    annotations: {summary: "{{ $value }} partitions survive one node less than they should", run: "raftlog cluster health"}
+    annotations: {summary: "{{ $value }} partitions are under-replicated", run: "raftlog cluster health"}
   - alert: RaftlogReplicaQuarantined
     expr: raftlog_replicas_quarantined > 0
     for: 10m
@@ -42,7 +42,7 @@ groups:
     expr: predict_linear(raftlog_disk_free_bytes[6h], 86400) < raftlog_disk_free_min_bytes
     for: 30m
     labels: {severity: warning}
-    annotations: {summary: "node {{ $labels.node }} refuses new records within a day if its disk fills as in the last 6 hours", run: "raftlog topic list -o wide"}
+    annotations: {summary: "node {{ $labels.node }} will run out of disk space within a day, at the rate of the last 6 hours", run: "raftlog topic list -o wide"}
   - alert: RaftlogGroupFallsBehind
     expr: raftlog_group_lag_seconds > 300 and delta(raftlog_group_lag_seconds[10m]) > 0
     for: 10m
@@ -52,4 +52,4 @@ groups:
     expr: histogram_quantile(0.99, sum by (cluster, le) (rate(raftlog_produce_seconds_bucket[5m]))) > 1
     for: 5m
     labels: {severity: warning}
-    annotations: {summary: "one write in a hundred takes more than {{ $value }} s", run: "raftlog cluster info -o wide"}
+    annotations: {summary: "produce latency, p99, is {{ $value }} s", run: "raftlog cluster info -o wide"}

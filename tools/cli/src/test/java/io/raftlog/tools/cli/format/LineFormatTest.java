@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class LineFormatTest {
     @Test
-    void aVerbReachesToTheTextThatFollowsIt() {
+    void aVerbEndsAtTheNextLiteral() {
         LineFormat.Parts parts = LineFormat.parse("%p:%k %v\\n").read("2:key a value with spaces".getBytes(UTF_8));
 
         assertThat(parts.partition()).isEqualTo(2);
@@ -35,7 +35,7 @@ class LineFormatTest {
     }
 
     @Test
-    void verbsWithNothingBetweenThemAndVerbsThatCannotBeReadAreRefused() {
+    void adjacentAndUnsupportedVerbsAreRefused() {
         assertThatThrownBy(() -> LineFormat.parse("%k%v")).hasMessageContaining("two verbs follow each other");
         assertThatThrownBy(() -> LineFormat.parse("%o %v")).hasMessageContaining("%o cannot be read");
         assertThatThrownBy(() -> LineFormat.parse("%k{rot13} %v")).hasMessageContaining("{rot13}");

@@ -31,13 +31,13 @@ class LogPositionTest {
         "@2026-02-14T10:20,2026-02-14T10:20:00Z",
         "@1312242084000,2011-08-01T23:41:24Z"
     })
-    void timesAreAbsoluteOrCountedFromNowAndUtcUnlessSaidOtherwise(String text, Instant expected) {
+    void timesAreAbsoluteOrRelativeAndDefaultToUtc(String text, Instant expected) {
         assertThat(parse(text)).isEqualTo(new LogPosition.Time(expected));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "middle", "@", "@-", "@yesterday", "1.5", "@2026-02-30", "@2026-02-14Tx"})
-    void whatIsNoPositionIsRefusedWithTheSyntax(String text) {
+    void anInvalidPositionIsRefusedWithTheSyntax(String text) {
         assertThatThrownBy(() -> parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("\"" + text + "\" is not a position: " + LogPosition.SYNTAX);

@@ -43,7 +43,7 @@ class RecordFormatTest {
     }
 
     @Test
-    void valuesGoOutAsTheBytesTheyAre() throws IOException {
+    void valuesAreWrittenAsRawBytes() throws IOException {
         byte[] noUtf8 = {(byte) 0xff, 0, (byte) 0xc3};
 
         assertThat(write("%v", record(null, noUtf8))).isEqualTo(noUtf8);
@@ -84,7 +84,7 @@ class RecordFormatTest {
         "\\q,\\q is not an escape",
         "\\xZZ,\\xZZ is not a byte"
     })
-    void whatIsNoFormatIsRefusedByItsPart(String format, String message) {
+    void anInvalidFormatIsRefusedNamingTheError(String format, String message) {
         assertThatThrownBy(() -> RecordFormat.parse(format))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(message);

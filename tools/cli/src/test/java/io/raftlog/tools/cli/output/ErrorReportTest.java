@@ -29,7 +29,7 @@ class ErrorReportTest {
     }
 
     @Test
-    void anUnknownOutcomeIsSaidToBeUnknown() {
+    void anUnknownOutcomeGetsAWarning() {
         ErrorReport report =
                 ErrorReport.of(new OutcomeUnknownException(Refusal.of(ErrorCode.TIMED_OUT, "no answer within 30 s")));
 
@@ -49,7 +49,7 @@ class ErrorReportTest {
     }
 
     @Test
-    void programsGetAnObject() {
+    void theJsonReportIsAnObject() {
         assertThat(ErrorReport.of(unknownTopic()).json())
                 .isEqualTo("{\"error\":{\"code\":\"RL-1004\",\"message\":\"topic \\\"order\\\" does not exist\","
                         + "\"advice\":[\"did you mean: orders\",\"create it:  raftlog topic create order\"],"
@@ -57,7 +57,7 @@ class ErrorReportTest {
     }
 
     @Test
-    void anUnexpectedErrorSaysSo() {
+    void anUnexpectedErrorIsReportedAsInternal() {
         ErrorReport report = ErrorReport.of(new IllegalStateException("boom"));
 
         assertThat(report.code()).isEqualTo("RL-4001");
@@ -66,7 +66,7 @@ class ErrorReportTest {
     }
 
     @Test
-    void aFileThatThereIsNotIsNotFound() {
+    void aMissingFileIsNotFound() {
         ErrorReport report = ErrorReport.of(new NoSuchFileException("a/b"));
 
         assertThat(report.lines()).containsExactly("RL-5007 there is no file a/b");
@@ -76,7 +76,7 @@ class ErrorReportTest {
     }
 
     @Test
-    void aFileThatFailsIsNamedWithItsReasonAndNothingIsToBeReported() {
+    void anIoErrorNamesTheFileAndTheReason() {
         assertThat(lines(new UncheckedIOException("cannot lock d", new AccessDeniedException("d"))))
                 .containsExactly("raftlog: cannot lock d: permission denied");
         assertThat(lines(new UncheckedIOException(new AccessDeniedException("d"))))

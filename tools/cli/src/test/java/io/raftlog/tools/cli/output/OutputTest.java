@@ -56,25 +56,25 @@ class OutputTest {
     }
 
     @Test
-    void aWaitingCommandLearnsThatItsReaderIsGone() {
+    void aBrokenPipeIsDetectedWithoutWriting() {
         AtomicBoolean gone = new AtomicBoolean();
         Stdout stdout = new Stdout(new ByteArrayOutputStream(), gone::get);
         stdout.flushToReader();
 
         gone.set(true);
 
-        assertThatThrownBy(stdout::flushToReader).isInstanceOf(Stdout.ReaderGone.class);
+        assertThatThrownBy(stdout::flushToReader).isInstanceOf(Stdout.BrokenPipeException.class);
     }
 
     @Test
-    void aReaderThatIsGoneConcernsOnlyWhoNeedsOne() {
+    void onlyFlushToReaderThrowsOnABrokenPipe() {
         Stdout stdout = failing("Broken pipe");
 
         stdout.line("lost");
         stdout.flush();
         stdout.line("lost too");
 
-        assertThatThrownBy(stdout::flushToReader).isInstanceOf(Stdout.ReaderGone.class);
+        assertThatThrownBy(stdout::flushToReader).isInstanceOf(Stdout.BrokenPipeException.class);
     }
 
     @Test

@@ -89,7 +89,7 @@ class RecordLineProperties {
     }
 
     @Example
-    void whatALineWouldLoseIsRefused() {
+    void linesThatWouldLoseDataAreRefused() {
         assertRefused("{\"key\":\"a\"}", "has no \"value\"");
         assertRefused("{\"vlaue\":\"a\",\"value\":\"b\"}", "\"vlaue\"");
         assertRefused("{\"value\":\"a\",\"value\":\"b\"}", "Duplicate field");

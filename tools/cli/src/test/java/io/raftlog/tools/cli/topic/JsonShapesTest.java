@@ -117,7 +117,7 @@ class JsonShapesTest {
     }
 
     @Test
-    void aTopicDescribedForPeople() {
+    void aTopicDescribedAsText() {
         assertThat(TopicDescriptionView.of(described(), List.of()).lines())
                 .containsExactly(
                         "orders   2 partitions · 3 replicas",
@@ -130,7 +130,7 @@ class JsonShapesTest {
     }
 
     @Test
-    void aRecordThatIsDatedInTheFutureIsShownWithTheWayOut() {
+    void aFutureTimestampIsShownWithAHint() {
         Topic topic = new Topic(
                 "orders",
                 UUID.randomUUID(),
@@ -148,7 +148,7 @@ class JsonShapesTest {
     }
 
     @Test
-    void whatATopicKeepsIsSaidInWords() {
+    void retentionIsSummarized() {
         assertThat(keeps(Map.of("cleanup.policy", "delete", "retention.ms", "604800000", "retention.bytes", "-1")))
                 .isEqualTo("keeps          7d · no size limit");
         assertThat(keeps(Map.of("cleanup.policy", "delete", "retention.ms", "-1", "retention.bytes", "5000000")))
@@ -160,7 +160,7 @@ class JsonShapesTest {
     }
 
     @Test
-    void aSettingThatChangesNothingIsShownAsSuch() {
+    void aConfigWithoutEffectIsMarked() {
         Topic topic = new Topic(
                 "orders",
                 ID,
@@ -183,7 +183,7 @@ class JsonShapesTest {
     }
 
     @Test
-    void whatATrimWouldTake() {
+    void aTrimPlan() {
         TrimView plan = new TrimView("orders", false, List.of(new TrimView.Partition(0, 5, 25, 30)));
 
         assertThat(Json.line(plan))
@@ -198,7 +198,7 @@ class JsonShapesTest {
     }
 
     @Test
-    void howFarACompactionIs() {
+    void compactionProgress() {
         CompactionView view = CompactionView.of(
                 "orders",
                 new CompactionReport(
@@ -217,22 +217,22 @@ class JsonShapesTest {
                         "PARTITION  NODE  COMPACTED BELOW  END  STATE",
                         "0          1     100              120  ok",
                         "0          2     50               120  compacting",
-                        "0          3     100              120  waits until the Raft log lets go of offset 100");
+                        "0          3     100              120  waiting for the Raft log to release offset 100");
     }
 
     @Test
-    void aCompactionIsDoneOnceNothingThatWasAskedForIsLeftAnywhere() {
-        var through = new CompactionReport.Replica(0, 1, 120, 120, 120, false, false);
+    void aCompactionIsDoneWhenAllReplicasReachTheRequestedOffset() {
+        var finished = new CompactionReport.Replica(0, 1, 120, 120, 120, false, false);
         var waiting = new CompactionReport.Replica(0, 2, 100, 100, 120, true, false);
         var forgotten = new CompactionReport.Replica(0, 2, 100, 100, 120, false, false);
-        CompactionReport asked = new CompactionReport(List.of(through, waiting), Map.of());
+        CompactionReport requested = new CompactionReport(List.of(finished, waiting), Map.of());
 
-        assertThat(asked.done()).isFalse();
-        assertThat(new CompactionReport(List.of(through, forgotten), Map.of()).reaches(asked))
+        assertThat(requested.done()).isFalse();
+        assertThat(new CompactionReport(List.of(finished, forgotten), Map.of()).reaches(requested))
                 .isFalse();
-        assertThat(new CompactionReport(List.of(through), Map.of(2, "stopped")).reaches(asked))
+        assertThat(new CompactionReport(List.of(finished), Map.of(2, "stopped")).reaches(requested))
                 .isFalse();
-        assertThat(new CompactionReport(List.of(through), Map.of()).reaches(asked))
+        assertThat(new CompactionReport(List.of(finished), Map.of()).reaches(requested))
                 .isTrue();
     }
 
@@ -250,7 +250,7 @@ class JsonShapesTest {
     }
 
     @Test
-    void aClusterTellsPeopleWhoSuspectsWhomAndWhy() {
+    void suspicionsAreListedWithTheirReason() {
         assertThat(ClusterView.of(CLUSTER).lines())
                 .contains("node 2 suspects node 3: no connection to 127.0.0.1:9403, last heard 4.2 s ago");
     }

@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** What {@code topic describe} says when readers wait. */
+/** The hint of {@code topic describe} about long-running transactions. */
 class LongTransactionTest {
     @Test
-    void namesTheTransactionsThatReadersOfTheTopicHaveWaitedForLong() {
+    void onlyOldTransactionsOnTheTopicAreListed() {
         List<TransactionListing> all = List.of(
                 open("till-1", 42, new TopicPartition("orders", 2), new TopicPartition("orders", 0)),
                 open("till-2", 1, new TopicPartition("orders", 1)),
@@ -22,7 +22,7 @@ class LongTransactionTest {
         assertThat(LongTransaction.of(all, "orders").stream().flatMap(one -> one.lines().stream()))
                 .containsExactly(
                         "readers of 0,2 wait for a transaction that began 42.0 s ago",
-                        "  see whose it is: raftlog transaction describe till-1");
+                        "  show its owner: raftlog transaction describe till-1");
     }
 
     private static TransactionListing open(String id, int seconds, TopicPartition... partitions) {

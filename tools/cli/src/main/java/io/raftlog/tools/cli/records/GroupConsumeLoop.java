@@ -27,9 +27,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
  *
  * @param exitAtEnd whether to end when all assigned partitions are read to their end, or no partition will be assigned
  */
-record GroupReading(String group, Topic topic, LogPosition from, boolean exitAtEnd, long count) {
-    private static final Duration POLL = Duration.ofMillis(500);
-    private static final Duration LONGEST_GOODBYE = Duration.ofSeconds(10);
+record GroupConsumeLoop(String group, Topic topic, LogPosition from, boolean exitAtEnd, long count) {
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
+    private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(10);
 
     void run(RaftlogClient client, Stdout out, RecordPrinter printer) throws IOException {
         Consumer<byte[], byte[]> consumer = client.consumer(Serdes.bytes(), Serdes.bytes())
@@ -41,28 +41,28 @@ record GroupReading(String group, Topic topic, LogPosition from, boolean exitAtE
         AtomicBoolean interrupted = new AtomicBoolean();
         CountDownLatch left = new CountDownLatch(1);
         // On Ctrl-C: without leaving the group, the member would keep its partitions until its session times out.
-        Thread goodbye = new Thread(
+        Thread shutdownHook = new Thread(
                 () -> {
                     interrupted.set(true);
                     consumer.wakeup();
-                    awaitEnd(left);
+                    awaitLeave(left);
                 },
                 "interrupted");
-        Runtime.getRuntime().addShutdownHook(goodbye);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
         try (consumer) {
             read(client, consumer, out, printer, interrupted);
         } finally {
             left.countDown();
             if (!interrupted.get()) {
-                Runtime.getRuntime().removeShutdownHook(goodbye);
+                Runtime.getRuntime().removeShutdownHook(shutdownHook);
             }
         }
     }
 
-    private static void awaitEnd(CountDownLatch left) {
+    private static void awaitLeave(CountDownLatch left) {
         try {
             // If leaving takes longer, the session timeout removes the member.
-            var unused = left.await(LONGEST_GOODBYE.toMillis(), TimeUnit.MILLISECONDS);
+            var unused = left.await(LEAVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -78,7 +78,7 @@ record GroupReading(String group, Topic topic, LogPosition from, boolean exitAtE
         }
         throw CommandFailure.usage(
                 "--from is where a new group begins: start, end or @TIME",
-                "to move one that has begun:  raftlog group reset-offsets " + Names.shellWord(group));
+                "to move an existing group:  raftlog group reset-offsets " + Names.shellWord(group));
     }
 
     private void read(
@@ -91,23 +91,23 @@ record GroupReading(String group, Topic topic, LogPosition from, boolean exitAtE
         long printed = 0;
         boolean done = false;
         while (printed < count && !done && !interrupted.get()) {
-            ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
-            Map<TopicPartition, Long> shown = new HashMap<>();
+            ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL_TIMEOUT);
+            Map<TopicPartition, Long> offsets = new HashMap<>();
             for (ConsumerRecord<byte[], byte[]> record : records) {
                 if (printed < count) {
                     printer.print(record, out);
-                    shown.put(record.topicPartition(), record.offset() + 1);
+                    offsets.put(record.topicPartition(), record.offset() + 1);
                     printed++;
                 }
             }
-            // Before the commit: records that the reader never got must not be committed.
+            // Flush first, so that records lost in a broken pipe are not committed.
             out.flushToReader();
-            if (!shown.isEmpty()) {
-                consumer.commitSync(shown);
+            if (!offsets.isEmpty()) {
+                consumer.commitSync(offsets);
             }
             done = exitAtEnd
                     && records.isEmpty()
-                    && (consumer.assignment().isEmpty() ? isLeftOut(client, consumer) : isAtEnd(consumer));
+                    && (consumer.assignment().isEmpty() ? isUnassigned(client, consumer) : isAtEnd(consumer));
         }
     }
 
@@ -116,21 +116,21 @@ record GroupReading(String group, Topic topic, LogPosition from, boolean exitAtE
      * having none yet: the assignment is not computed, a new topic is not known, or others still have to release
      * partitions.
      */
-    private boolean isLeftOut(RaftlogClient client, Consumer<byte[], byte[]> consumer) {
-        GroupMembership mine = consumer.membership().orElseThrow();
-        if (mine.epoch() == 0) {
+    private boolean isUnassigned(RaftlogClient client, Consumer<byte[], byte[]> consumer) {
+        GroupMembership membership = consumer.membership().orElseThrow();
+        if (membership.epoch() == 0) {
             return false;
         }
-        GroupDescription now = client.admin().describeGroup(group).join();
-        long others = now.members().stream()
+        GroupDescription description = client.admin().describeGroup(group).join();
+        long others = description.members().stream()
                 .flatMap(member -> member.target().stream())
                 .filter(partition -> partition.topic().equals(topic.name()))
                 .count();
         return others >= topic.partitions().size()
-                && now.members().stream()
+                && description.members().stream()
                         .filter(member ->
-                                member.memberId().equals(mine.memberId().toString()))
-                        .anyMatch(member -> member.epoch() == now.epoch()
+                                member.memberId().equals(membership.memberId().toString()))
+                        .anyMatch(member -> member.epoch() == description.epoch()
                                 && member.assigned().isEmpty()
                                 && member.target().isEmpty());
     }

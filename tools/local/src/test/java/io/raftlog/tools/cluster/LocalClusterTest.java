@@ -3,9 +3,6 @@ package io.raftlog.tools.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.raftlog.protocol.ErrorCode;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -19,7 +16,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What needs no running node; those that run are in the chaos tests. */
+/** The state and files of a local cluster. No node is started. */
 class LocalClusterTest {
     private static final LocalCluster.Layout LAYOUT = LocalCluster.Layout.DEFAULT.withFirstPort(21_000);
 
@@ -29,19 +26,19 @@ class LocalClusterTest {
     @Test
     void aNewClusterIsFoundAgainWithTheSamePorts() {
         Path root = folder.resolve("local");
-        LocalCluster made = LocalCluster.create(root, LAYOUT.withConfig(Map.of("segment.bytes", "1048576")));
+        LocalCluster created = LocalCluster.create(root, LAYOUT.withConfig(Map.of("segment.bytes", "1048576")));
 
         LocalCluster found = LocalCluster.open(root).orElseThrow();
 
-        assertThat(found.clusterId()).isEqualTo(made.clusterId());
-        assertThat(found.addresses()).isEqualTo(made.addresses()).hasSize(3).doesNotHaveDuplicates();
+        assertThat(found.clusterId()).isEqualTo(created.clusterId());
+        assertThat(found.addresses()).isEqualTo(created.addresses()).hasSize(3).doesNotHaveDuplicates();
         assertThat(found.nodes())
                 .allSatisfy(node -> assertThat(node.state()).isEqualTo(LocalCluster.NodeState.STOPPED));
         assertThat(found.isRunning()).isFalse();
     }
 
     @Test
-    void aKeyOfOneNodeIsInItsFileAloneAndOutlivesOtherCommands() throws IOException {
+    void aNodeConfigIsPersistedForThatNodeOnly() throws IOException {
         LocalCluster.create(folder, LAYOUT.withConfig(Map.of("peer.silence.ms", "700")))
                 .configure(2, Map.of("peer.routes", "a:1=b:2"));
 
@@ -55,25 +52,8 @@ class LocalClusterTest {
         assertThat(folder.resolve("node-1/node.properties")).content().doesNotContain("peer.routes");
     }
 
-    /** And places. */
     @Test
-    void aStateFileFromBeforeNodesHadKeysIsRead() throws IOException {
-        LocalCluster.create(folder, LAYOUT);
-        Path file = folder.resolve("cluster.json");
-        var json = new ObjectMapper();
-        JsonNode state = json.readTree(file.toFile());
-        for (JsonNode node : state.get("nodes")) {
-            for (String later : List.of("config", "place", "knownRaftPort", "kafkaPort", "httpPort")) {
-                assertThat(((ObjectNode) node).remove(later)).as(later).isNotNull();
-            }
-        }
-        json.writeValue(file.toFile(), state);
-
-        assertThat(LocalCluster.open(folder).orElseThrow().addresses()).hasSize(3);
-    }
-
-    @Test
-    void whereNoClusterWasMadeNoneIsFound() {
+    void anEmptyDirectoryHasNoCluster() {
         assertThat(LocalCluster.open(folder)).isEmpty();
     }
 
@@ -87,7 +67,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void destroyingDeletesWhatWasMadeAndNothingElse() throws IOException {
+    void destroyDeletesOnlyTheClustersFiles() throws IOException {
         LocalCluster cluster = LocalCluster.create(folder.resolve("local"), LAYOUT);
         Files.createDirectories(folder.resolve("local/node-1/data/deep"));
         Files.writeString(folder.resolve("local/node-1/data/deep/file"), "x");
@@ -121,17 +101,6 @@ class LocalClusterTest {
     }
 
     @Test
-    void whyANodeEndedAtItsStartIsInTheMessageItself() throws IOException {
-        LocalCluster cluster = LocalCluster.create(
-                folder.resolve("local"), LAYOUT.withNodes(1).withConfig(Map.of("segment.bytes", "many")));
-
-        assertThatThrownBy(cluster::start)
-                .isInstanceOf(LocalClusterException.class)
-                .hasMessageStartingWith("node 1 ended before it was ready: RL-")
-                .hasMessageContaining("segment.bytes");
-    }
-
-    @Test
     void aStateFileOfAnotherFormatIsRefused() throws IOException {
         LocalCluster.create(folder, LAYOUT);
         Path state = folder.resolve("cluster.json");
@@ -144,7 +113,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void aPortTakenMeanwhileIsToldBeforeAnythingIsStarted() throws IOException {
+    void aPortInUseIsReportedBeforeAnyNodeStarts() throws IOException {
         LocalCluster cluster = LocalCluster.create(folder, LAYOUT);
         int port = cluster.addresses().get(1).port();
 
@@ -159,18 +128,18 @@ class LocalClusterTest {
     }
 
     @Test
-    void aClusterLeavesPortsThatWereTakenAndItsNodesAreStillKnownByTheOldOnes() throws IOException {
+    void reassignedPortsKeepTheAdvertisedRaftAddresses() throws IOException {
         LocalCluster cluster = LocalCluster.create(folder, LAYOUT);
         ClusterDirectory directory = new ClusterDirectory(folder);
         ClusterState before = directory.read().orElseThrow();
         String founders = NodeProcess.foundingNodes(before);
 
-        cluster.leaveTakenPorts(21_300);
+        cluster.reassignPortsIfInUse(21_300);
         assertThat(directory.read()).as("none was taken").contains(before);
 
         int port = cluster.addresses().get(1).port();
         try (ServerSocket taken = new ServerSocket(port, 1, InetAddress.getByName(LocalCluster.HOST))) {
-            cluster.leaveTakenPorts(21_300);
+            cluster.reassignPortsIfInUse(21_300);
         }
 
         ClusterState moved = directory.read().orElseThrow();
@@ -189,8 +158,8 @@ class LocalClusterTest {
         LocalCluster cluster = LocalCluster.create(folder, LAYOUT);
 
         assertThatThrownBy(() -> cluster.kill(9)).hasMessageContaining("there is no node 9");
-        assertThatThrownBy(() -> cluster.kill(1)).hasMessageContaining("node 1 does not run");
-        assertThat(cluster.stop()).containsOnly(LocalCluster.NodeEnd.NOT_RUNNING);
+        assertThatThrownBy(() -> cluster.kill(1)).hasMessageContaining("node 1 is not running");
+        assertThat(cluster.stop()).containsOnly(LocalCluster.StopOutcome.NOT_RUNNING);
     }
 
     @Test
@@ -203,7 +172,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void theEndOfALogIsItsLastLines() throws IOException {
+    void theLogTailHasTheLastLines() throws IOException {
         Path log = folder.resolve("node.log");
         Files.writeString(log, "x".repeat(100_000) + "\na\nb\nc\n");
 

@@ -22,35 +22,35 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Confined to one thread.
  */
-final class NodeStartWait {
-    private static final Duration ASK_TIMEOUT = Duration.ofSeconds(3);
-    private static final long POLL_MS = 50;
+final class ReadinessWaiter {
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
+    private static final long POLL_INTERVAL_MS = 50;
     private static final int LOG_LINES = 20;
 
     private final ClusterDirectory directory;
     private final String clusterId;
-    private final List<ClusterState.Member> waitingFor;
-    private final long begun = System.nanoTime();
+    private final List<ClusterState.Member> pending;
+    private final long startNanos = System.nanoTime();
 
-    NodeStartWait(ClusterDirectory directory, String clusterId, List<ClusterState.Member> started) {
+    ReadinessWaiter(ClusterDirectory directory, String clusterId, List<ClusterState.Member> started) {
         this.directory = directory;
         this.clusterId = clusterId;
-        this.waitingFor = new ArrayList<>(started);
+        this.pending = new ArrayList<>(started);
     }
 
     /** @throws LocalClusterException if one of them does not become ready */
     void await(Duration timeout, Consumer<LocalCluster.NodeReady> progress) {
         @Nullable RaftlogClient client = null;
         try {
-            while (!waitingFor.isEmpty()) {
+            while (!pending.isEmpty()) {
                 client = client == null ? tryConnect() : client;
                 if (client != null) {
-                    askAll(client, progress);
+                    pollAll(client, progress);
                 }
-                failIfOneEnded();
-                if (!waitingFor.isEmpty()) {
-                    failIfLate(timeout);
-                    PollInterval.millis(POLL_MS);
+                failIfExited();
+                if (!pending.isEmpty()) {
+                    failIfTimedOut(timeout);
+                    NodeSignals.sleep(POLL_INTERVAL_MS);
                 }
             }
         } finally {
@@ -60,12 +60,12 @@ final class NodeStartWait {
         }
     }
 
-    private void askAll(RaftlogClient client, Consumer<LocalCluster.NodeReady> progress) {
-        for (ClusterState.Member node : List.copyOf(waitingFor)) {
-            Optional<NodeStatus> status = ask(client, node).filter(NodeStatus::ready);
+    private void pollAll(RaftlogClient client, Consumer<LocalCluster.NodeReady> progress) {
+        for (ClusterState.Member node : List.copyOf(pending)) {
+            Optional<NodeStatus> status = fetchStatus(client, node).filter(NodeStatus::ready);
             if (status.isPresent()) {
-                waitingFor.remove(node);
-                Duration after = Duration.ofNanos(System.nanoTime() - begun);
+                pending.remove(node);
+                Duration after = Duration.ofNanos(System.nanoTime() - startNanos);
                 boolean leads = status.get().metadataLeader().orElse(0) == node.id();
                 progress.accept(
                         new LocalCluster.NodeReady(node.id(), status.get().pid(), node.address(), after, leads));
@@ -75,24 +75,23 @@ final class NodeStartWait {
 
     private @Nullable RaftlogClient tryConnect() {
         try {
-            return RaftlogClient.connect(ClientConfig.of(waitingFor.stream()
-                            .map(ClusterState.Member::address)
-                            .toList())
+            return RaftlogClient.connect(ClientConfig.of(
+                            pending.stream().map(ClusterState.Member::address).toList())
                     .withClientId("raftlog-local")
                     .withClusterId(clusterId)
-                    .withRequestTimeout(ASK_TIMEOUT));
+                    .withRequestTimeout(REQUEST_TIMEOUT));
         } catch (RaftlogException e) {
             // The node does not listen yet.
             return null;
         }
     }
 
-    private static Optional<NodeStatus> ask(RaftlogClient client, ClusterState.Member node) {
+    private static Optional<NodeStatus> fetchStatus(RaftlogClient client, ClusterState.Member node) {
         try {
             return Optional.of(
-                    client.admin().nodeStatus(node.address()).get(ASK_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+                    client.admin().nodeStatus(node.address()).get(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
         } catch (ExecutionException | CompletionException | TimeoutException | RaftlogException e) {
-            // Not yet; the caller checks the timeout.
+            // The caller polls again until its timeout.
             return Optional.empty();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -100,32 +99,31 @@ final class NodeStartWait {
         }
     }
 
-    private void failIfOneEnded() {
-        for (ClusterState.Member node : waitingFor) {
+    private void failIfExited() {
+        for (ClusterState.Member node : pending) {
             if (node.process().filter(ProcessIdentity::isAlive).isEmpty()) {
-                throw failure(ErrorCode.NOT_READY, node, "ended before it was ready: " + lastWord(node));
+                throw failure(ErrorCode.NOT_READY, node, "exited before it was ready: " + exitMessage(node));
             }
         }
     }
 
-    private void failIfLate(Duration timeout) {
-        if (System.nanoTime() - begun > timeout.toNanos()) {
-            ClusterState.Member node = waitingFor.get(0);
+    private void failIfTimedOut(Duration timeout) {
+        if (System.nanoTime() - startNanos > timeout.toNanos()) {
+            ClusterState.Member node = pending.get(0);
             throw failure(ErrorCode.TIMED_OUT, node, "was not ready after " + timeout.toSeconds() + " s");
         }
     }
 
     /**
-     * The refusal that the node printed, or why it stopped itself, followed by advice. Otherwise the message of the
-     * JVM.
+     * The node's error message, or else the first line that the JVM printed.
      */
-    private String lastWord(ClusterState.Member node) {
+    private String exitMessage(ClusterState.Member node) {
         List<String> printed = LogTail.of(directory.logs(node.id()).resolve("stdout.log"), LOG_LINES);
         return printed.stream()
                 .filter(line -> line.startsWith("RL-") || line.startsWith("raftlog: "))
                 .findFirst()
                 .or(() -> printed.stream().filter(line -> !line.isBlank()).findFirst())
-                .orElse("it printed nothing, as if it had been killed");
+                .orElse("it printed nothing, so it may have been killed");
     }
 
     /** Includes the output of the node, which contains its refusals, and the end of its log. */

@@ -24,13 +24,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The input waits for the answers to its lines before it writes more. */
+/** The input stays open, and sends more lines only after the earlier ones are acknowledged. */
 @Timeout(60)
-class SendingTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+class ProduceLoopTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** As {@code java.io.ByteArrayOutputStream}, seen by another thread. */
-    private static final class Seen extends OutputStream {
+    /** Output that another thread can read. */
+    private static final class CapturedOutput extends OutputStream {
         private final StringBuilder text = new StringBuilder();
 
         @Override
@@ -38,14 +38,14 @@ class SendingTest {
             text.append((char) b);
         }
 
-        synchronized String said() {
+        synchronized String text() {
             return text.toString();
         }
     }
 
     private final PipedOutputStream input = new PipedOutputStream();
-    private final Seen seen = new Seen();
-    private final ProduceReport report = new ProduceReport("t", new Stdout(seen), OutputFormat.JSONL);
+    private final CapturedOutput output = new CapturedOutput();
+    private final ProduceReport report = new ProduceReport("t", new Stdout(output), OutputFormat.JSONL);
     private CompletableFuture<Void> running = new CompletableFuture<>();
 
     @BeforeEach
@@ -53,7 +53,8 @@ class SendingTest {
         PipedInputStream in = new PipedInputStream(input);
         running = CompletableFuture.runAsync(() -> {
             try {
-                new Sending(new InputRecords(new Lines(in), InputRecords.wholeLine(null)), this::send, report).run();
+                new ProduceLoop(new InputRecords(new Lines(in), InputRecords.wholeLine(null)), this::send, report)
+                        .run();
             } catch (Exception e) {
                 throw new AssertionError(e);
             }
@@ -74,12 +75,12 @@ class SendingTest {
     }
 
     @Test
-    void eachRecordIsAnsweredWhileMoreMayCome() throws Exception {
+    void recordsAreAcknowledgedWhileTheInputIsOpen() throws Exception {
         write("one\n");
-        await().atMost(SOON).until(() -> seen.said().contains("\"offset\":1"));
+        await().atMost(TIMEOUT).until(() -> output.text().contains("\"offset\":1"));
 
         write("two\nthree\n");
-        await().atMost(SOON).until(() -> seen.said().contains("\"offset\":3"));
+        await().atMost(TIMEOUT).until(() -> output.text().contains("\"offset\":3"));
 
         assertThat(running).isNotDone();
         input.close();
@@ -88,10 +89,10 @@ class SendingTest {
     }
 
     @Test
-    void aRefusedRecordEndsItWhileMoreMayCome() throws IOException, InterruptedException, ExecutionException {
+    void aRefusedRecordEndsTheLoopWhileTheInputIsOpen() throws IOException, InterruptedException, ExecutionException {
         write("one\nbad\n");
 
-        await().atMost(SOON).until(running::isDone);
+        await().atMost(TIMEOUT).until(running::isDone);
 
         running.get();
         assertThat(report.hasFailed()).isTrue();

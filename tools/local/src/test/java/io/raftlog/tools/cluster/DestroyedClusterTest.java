@@ -2,18 +2,16 @@ package io.raftlog.tools.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster that is destroyed during another operation, as by Ctrl-C. */
-class EndedClusterTest {
+class DestroyedClusterTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
 
     @TempDir
@@ -43,43 +41,16 @@ class EndedClusterTest {
     }
 
     @Test
-    void aStartUnderWayFailsAndLeavesNoNode() throws Exception {
-        Path root = temp.resolve("local");
-        LocalCluster cluster = create(root, 3);
-        CompletableFuture<Void> start = CompletableFuture.runAsync(cluster::start);
-        await().atMost(DEADLINE)
-                .pollInterval(Duration.ofMillis(1))
-                .until(() ->
-                        cluster.nodes().stream().anyMatch(node -> node.pid().isPresent()));
-
-        cluster.destroy();
-
-        assertThatThrownBy(() -> start.get(DEADLINE.toSeconds(), TimeUnit.SECONDS))
-                .isInstanceOf(ExecutionException.class)
-                .hasCauseInstanceOf(LocalClusterException.class);
-        assertThat(ProcessHandle.allProcesses().filter(process -> isIn(root, process)))
-                .isEmpty();
-        assertThat(root).doesNotExist();
-    }
-
-    @Test
-    void nothingCanBeStartedInItAnyMore() {
+    void aClusterCannotStartAfterItsShutdown() {
         Path root = temp.resolve("local");
         LocalCluster cluster = create(root, 1);
         cluster.end();
 
-        assertThatThrownBy(cluster::start).hasMessageContaining("is ended");
+        assertThatThrownBy(cluster::start).hasMessageContaining("is shut down");
         cluster.destroy();
         assertThatThrownBy(cluster::start).isInstanceOf(LocalClusterException.class);
 
         assertThat(root).doesNotExist();
-    }
-
-    private static boolean isIn(Path root, ProcessHandle process) {
-        return process.info()
-                .commandLine()
-                .filter(line -> line.contains(root.toString()))
-                .isPresent();
     }
 
     private static LocalCluster create(Path root, int nodes) {

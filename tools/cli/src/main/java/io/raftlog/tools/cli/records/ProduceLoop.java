@@ -11,40 +11,40 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends records as they are read, and reports each one as soon as it is answered. Input is read on a thread of its own,
- * so answers are printed even while the input is idle. Ends at the first record that fails, because later ones would
+ * Sends records as they are read, and reports each one as soon as it completes. Input is read on a thread of its own,
+ * so acknowledgements are printed even while the input is idle. Ends at the first record that fails, because later ones would
  * arrive without it.
  *
  * <p>Confined to the thread that runs it.
  */
-final class Sending {
+final class ProduceLoop {
     /** The number of input chunks that may wait to be sent. */
-    private static final int MOST_AHEAD = 2;
+    private static final int MAX_QUEUED_CHUNKS = 2;
 
     private final InputRecords records;
     private final Function<Input, CompletableFuture<RecordMetadata>> send;
     private final ProduceReport report;
 
-    /** Events for this thread: input and answers. Bounded by the producer's buffer. */
+    /** Events for this thread: input and completions. Bounded by the producer's buffer. */
     private final BlockingQueue<Runnable> events = new LinkedBlockingQueue<>();
 
-    private final Semaphore ahead = new Semaphore(MOST_AHEAD);
+    private final Semaphore queuePermits = new Semaphore(MAX_QUEUED_CHUNKS);
     private boolean ended;
-    private @Nullable Throwable unreadable;
+    private @Nullable Throwable inputFailure;
 
-    Sending(InputRecords records, Function<Input, CompletableFuture<RecordMetadata>> send, ProduceReport report) {
+    ProduceLoop(InputRecords records, Function<Input, CompletableFuture<RecordMetadata>> send, ProduceReport report) {
         this.records = records;
         this.send = send;
         this.report = report;
     }
 
-    /** Returns once every record is answered. Throws if the input could not be read to its end. */
+    /** Returns once every record has completed. Throws if the input could not be read to its end. */
     void run() throws Exception {
         Thread reader = new Thread(this::read, "input");
         // It may block on input that is no longer needed.
         reader.setDaemon(true);
         reader.start();
-        while ((!ended && !report.hasFailed()) || report.unanswered() > 0) {
+        while ((!ended && !report.hasFailed()) || report.inFlight() > 0) {
             Runnable next = events.poll();
             if (next == null) {
                 report.flush();
@@ -52,27 +52,27 @@ final class Sending {
             }
             next.run();
         }
-        if (unreadable instanceof Exception problem && !report.hasFailed()) {
+        if (inputFailure instanceof Exception problem && !report.hasFailed()) {
             throw problem;
-        } else if (unreadable instanceof Error error) {
+        } else if (inputFailure instanceof Error error) {
             throw error;
         }
     }
 
     private void read() {
         try {
-            for (List<Input> some = records.next(); !some.isEmpty(); some = records.next()) {
-                List<Input> piece = some;
-                ahead.acquire();
+            for (List<Input> chunk = records.next(); !chunk.isEmpty(); chunk = records.next()) {
+                List<Input> queued = chunk;
+                queuePermits.acquire();
                 events.add(() -> {
-                    piece.forEach(this::send);
-                    ahead.release();
+                    queued.forEach(this::send);
+                    queuePermits.release();
                 });
             }
             events.add(() -> ended = true);
         } catch (Throwable e) {
             events.add(() -> {
-                unreadable = e;
+                inputFailure = e;
                 ended = true;
             });
         }
@@ -83,12 +83,12 @@ final class Sending {
             return;
         }
         try {
-            CompletableFuture<RecordMetadata> answer = send.apply(record);
+            CompletableFuture<RecordMetadata> result = send.apply(record);
             report.sent(record);
-            answer.whenComplete(
-                    (metadata, thrown) -> events.add(() -> report.answered(record.line(), metadata, thrown)));
+            result.whenComplete(
+                    (metadata, thrown) -> events.add(() -> report.completed(record.line(), metadata, thrown)));
         } catch (IllegalArgumentException e) {
-            unreadable = InputRecords.misfit(record.line(), "has " + e.getMessage());
+            inputFailure = InputRecords.invalidLine(record.line(), "has " + e.getMessage());
             ended = true;
         }
     }
