@@ -9,7 +9,7 @@
   </parent>
   <artifactId>raftlog-checker</artifactId>
   <name>raftlog checker</name>
-  <description>What clients saw, event by event, and the verdict on it. Knows nothing of the rest of raftlog.</description>
+  <description>Records histories of client operations and checks them. Independent of the rest of raftlog.</description>
 
   <dependencies>
     <dependency>
@@ -19,7 +19,6 @@
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.raftlog</groupId>

@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds times in which none of a set of sends was acknowledged. n log n.
+ * Finds periods in which none of a set of sends was acknowledged. n log n.
  *
  * <p>A gap lies between two acknowledgements, or at either end: before the first one, from when a send began; after the
- * last one, from when an unacknowledged send began until the last answer of that kind. A send that never returned
+ * last one, from when an unacknowledged send began until the last such send failed. A send that never returned
  * creates no gap at the end, and neither does the end of sending.
  *
  * <p>Immutable.
@@ -38,17 +38,17 @@ final class AckGaps {
     }
 
     /** Counts all the time between two acknowledgements, whether or not a send was waiting. */
-    void all(Listener found) {
+    void all(Listener listener) {
         for (int n = 1; n < acknowledged.size(); n++) {
             Event before = acknowledged.get(n - 1);
             Event after = acknowledged.get(n);
-            found.gap(before, after, before.time(), after.time());
+            listener.gap(before, after, before.time(), after.time());
         }
-        atBothEnds(found);
+        atBothEnds(listener);
     }
 
     /** Counts only the time in which a send was waiting. */
-    void whileAsked(Listener found) {
+    void whileSendsPending(Listener listener) {
         int waiting = 0;
         for (int n = 1; n < acknowledged.size(); n++) {
             Event before = acknowledged.get(n - 1);
@@ -57,44 +57,44 @@ final class AckGaps {
                 waiting++;
             }
             if (waiting < sends.size() && sends.get(waiting).begin() < after.time()) {
-                found.gap(before, after, sends.get(waiting).begin(), after.time());
+                listener.gap(before, after, sends.get(waiting).begin(), after.time());
             }
         }
-        atBothEnds(found);
+        atBothEnds(listener);
     }
 
-    private void atBothEnds(Listener found) {
+    private void atBothEnds(Listener listener) {
         if (acknowledged.isEmpty()) {
-            unanswered(Long.MIN_VALUE, Optional.empty(), found);
+            trailingGap(Long.MIN_VALUE, Optional.empty(), listener);
             return;
         }
         Event first = acknowledged.get(0);
         sends.stream()
-                .filter(AckGaps::isAnsweredBySomething)
+                .filter(AckGaps::isCompletedSend)
                 .findFirst()
-                .filter(asked -> asked.begin() < first.time())
-                .ifPresent(asked -> found.gap(asked.invoke(), first, asked.begin(), first.time()));
+                .filter(request -> request.begin() < first.time())
+                .ifPresent(request -> listener.gap(request.invoke(), first, request.begin(), first.time()));
         Event last = acknowledged.get(acknowledged.size() - 1);
-        unanswered(last.time(), Optional.of(last), found);
+        trailingGap(last.time(), Optional.of(last), listener);
     }
 
-    private void unanswered(long since, Optional<Event> before, Listener found) {
-        List<Operation> inVain = sends.stream()
-                .filter(send -> isAnsweredBySomething(send) && !send.isOk() && send.begin() >= since)
+    private void trailingGap(long since, Optional<Event> before, Listener listener) {
+        List<Operation> unacknowledged = sends.stream()
+                .filter(send -> isCompletedSend(send) && !send.isOk() && send.begin() >= since)
                 .toList();
-        inVain.stream()
+        unacknowledged.stream()
                 .map(Operation::last)
                 .max(Comparator.comparingLong(Event::time))
                 .ifPresent(last -> {
-                    Operation first = inVain.get(0);
-                    found.gap(before.orElse(first.invoke()), last, first.begin(), last.time());
+                    Operation first = unacknowledged.get(0);
+                    listener.gap(before.orElse(first.invoke()), last, first.begin(), last.time());
                 });
     }
 
     /** Excludes transactions that also poll, because they may have waited for records. */
-    private static boolean isAnsweredBySomething(Operation send) {
+    private static boolean isCompletedSend(Operation send) {
         return send.completion() != null
-                && !(send.asked() instanceof EventPayload.Steps asked
-                        && asked.steps().stream().anyMatch(MicroOp.Poll.class::isInstance));
+                && !(send.request() instanceof EventPayload.Steps request
+                        && request.steps().stream().anyMatch(MicroOp.Poll.class::isInstance));
     }
 }

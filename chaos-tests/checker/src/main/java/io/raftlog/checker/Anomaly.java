@@ -4,50 +4,50 @@ import java.util.Optional;
 
 /** The anomalies that a history can contain, root causes first: an anomaly tends to be the cause of those after it. */
 public enum Anomaly {
-    FUTURE_READ("future-read", "read before its send was asked for: the recorder or its clock is broken"),
-    SERVER_ASSERT("server-assert", "a node's log tells of a broken invariant, or of an error that nothing explains"),
-    ZOMBIE_REPLICA("zombie-replica", "a node reports itself healthy while one of its replicas does nothing"),
+    FUTURE_READ("future-read", "read before it was sent: the recorder or its clock is broken"),
+    SERVER_ASSERT("server-assert", "a node's log reports a broken invariant or an unexplained error"),
+    ZOMBIE_REPLICA("zombie-replica", "a node reports itself healthy while one of its replicas is stalled"),
     PHANTOM("phantom", "read, but never sent, or its payload is damaged"),
     ABORTED_READ("aborted-read", "read, although its send provably failed"),
     PRECOMMITTED_READ("precommitted-read", "a transaction read what it had sent itself"),
     INCONSISTENT_OFFSETS("inconsistent-offsets", "an offset with two different values"),
     DUPLICATE("duplicate", "one value at several offsets"),
-    ACK_OFFSET_MISMATCH("ack-offset-mismatch", "read at another offset than its sender was told"),
+    ACK_OFFSET_MISMATCH("ack-offset-mismatch", "read at a different offset than was acknowledged"),
     LOST_ACKED("lost-acked", "acknowledged before the final scan, and not in it"),
     VANISHED_READ("vanished-read", "read before the final scan, and not in it"),
-    LOST_WRITE("lost-write", "happened, was never read, and what came after it was"),
+    LOST_WRITE("lost-write", "written and never read, although later records were"),
     EARLY_DELETION("early-deletion", "the log start is beyond every trim, in a topic without retention"),
     LOST_KEY("lost-key", "compaction removed the last value of a key"),
     RESURRECTED_KEY("resurrected-key", "compaction removed a tombstone, and left a value that it deletes"),
     OFFSET_GAP("offset-gap", "offsets without a record"),
-    TORN_TXN("torn-txn", "some sends of a transaction are there, others are not"),
+    TORN_TXN("torn-txn", "only some sends of a transaction are visible"),
     EOS_DUP("eos-dup", "an input with more than one output"),
     EOS_LOSS("eos-loss", "an input that was committed, without an output"),
-    G1C("G1c", "transactions that read from each other in a circle"),
-    G1C_PROCESS("G1c-process", "the same, with the order of a process in the circle"),
-    G1C_REALTIME("G1c-realtime", "the same, with real time in the circle"),
+    G1C("G1c", "transactions that read from each other in a cycle"),
+    G1C_PROCESS("G1c-process", "a cycle of transactions that includes process order"),
+    G1C_REALTIME("G1c-realtime", "a cycle of transactions that includes real-time order"),
     REALTIME_INVERSION("realtime-inversion", "a send begun later got a lower offset"),
-    STALE_END_OFFSET("stale-end-offset", "an end offset below what was there before it was asked for"),
+    STALE_END_OFFSET("stale-end-offset", "an end offset misses a record that preceded the request"),
     INT_NONMONOTONIC_SEND(
             "int-nonmonotonic-send",
             "a later send of an operation got the same offset as an earlier one, or a lower one"),
     NONMONOTONIC_SEND("nonmonotonic-send", "a producer's later send lies before its earlier one"),
-    OVERTAKEN_SEND("overtaken-send", "a leader turned a request away, and appended a later one of the same connection"),
+    OVERTAKEN_SEND("overtaken-send", "a leader rejected a request, and appended a later one of the same connection"),
     ZOMBIE_COMMIT("zombie-commit", "a commit by an old generation was accepted"),
     DUAL_OWNERSHIP("dual-ownership", "two members had one partition in one generation"),
-    COMMIT_REGRESS("commit-regress", "a committed offset went back"),
+    COMMIT_REGRESS("commit-regress", "a committed offset decreased"),
     PHANTOM_COMMIT("phantom-commit", "a committed offset that was never committed"),
     GROUP_SKIP("group-skip", "below the committed offset, never delivered"),
-    RESUME_SKIP("resume-skip", "a group that resumed went past records that still existed"),
-    METADATA_NONLINEARIZABLE("metadata-nonlinearizable", "no order of these explains what was answered of a topic"),
-    INT_POLL_SKIP("int-poll-skip", "records left out within a poll"),
+    RESUME_SKIP("resume-skip", "a resuming group skipped records that still existed"),
+    METADATA_NONLINEARIZABLE("metadata-nonlinearizable", "the operations on a topic are not linearizable"),
+    INT_POLL_SKIP("int-poll-skip", "records skipped within a poll"),
     INT_NONMONOTONIC_POLL("int-nonmonotonic-poll", "records out of order, or twice, within a poll"),
-    POLL_SKIP("poll-skip", "records left out between two polls of a process"),
-    NONMONOTONIC_POLL("nonmonotonic-poll", "a process was given what it had passed already"),
-    REALTIME_LAG("realtime-lag", "a poll found nothing long after there was something"),
+    POLL_SKIP("poll-skip", "records skipped between two polls of a process"),
+    NONMONOTONIC_POLL("nonmonotonic-poll", "a poll returned records before the consumer's position"),
+    REALTIME_LAG("realtime-lag", "a poll missed records long after they were acknowledged"),
     UNAVAILABLE("unavailable", "nothing was acknowledged for longer than is allowed"),
     STUCK("stuck", "an operation never returned"),
-    UNCLASSIFIED_ERROR("unclassified-error", "a client got an error that is none of the known ones");
+    UNCLASSIFIED_ERROR("unclassified-error", "a client got an unexpected error");
 
     private final String label;
     private final String meaning;
@@ -57,7 +57,7 @@ public enum Anomaly {
         this.meaning = meaning;
     }
 
-    /** As in verdicts: {@code lost-acked}. */
+    /** The name in verdicts, such as {@code lost-acked}. */
     public String label() {
         return label;
     }

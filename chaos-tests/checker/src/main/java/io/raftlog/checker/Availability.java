@@ -16,12 +16,12 @@ import java.util.stream.Stream;
 /**
  * {@code unavailable}: no send was acknowledged for longer than {@code max_gap}, over all partitions; or in one
  * partition while a send was waiting there and others were acknowledged. Includes the time before the first
- * acknowledgement and after the last, if sends were answered with errors (see {@link AckGaps}). n log n.
+ * acknowledgement and after the last, if sends ended with errors (see {@link AckGaps}). n log n.
  *
  * <p>Time without a majority does not count: from a nemesis event with {@code x.majority} false to the next with true.
  * Nor does a send that failed ({@code fail}), unless its error is one of the {@code unavailable_errors}: a healthy
- * cluster would have refused it, too. Sends with {@code x.untimed} are ignored: their client pauses, so its gaps
- * say nothing of the cluster.
+ * cluster would have refused it, too. Sends with {@code x.untimed} are ignored: their client pauses, so its gaps do not
+ * measure the cluster.
  */
 final class Availability implements Detector {
     @Override
@@ -47,14 +47,16 @@ final class Availability implements Detector {
             }
         });
         byKey(sends)
-                .forEach((key, ofKey) -> new AckGaps(ofKey).whileAsked((before, after, from, to) -> {
-                    long length = clock.longest(from, to);
-                    // If nothing was acknowledged in the whole cluster, the partition is not reported separately.
-                    Map.Entry<Long, Long> outage = outages.lowerEntry(after.time());
-                    if (length > maxGap && (outage == null || outage.getValue() <= before.time())) {
-                        findings.add(finding(key, before, after, length));
-                    }
-                }));
+                .forEach((key, partitionSends) -> new AckGaps(partitionSends)
+                        .whileSendsPending((before, after, from, to) -> {
+                            long length = clock.longest(from, to);
+                            // If nothing was acknowledged in the whole cluster, the partition is not reported
+                            // separately.
+                            Map.Entry<Long, Long> outage = outages.lowerEntry(after.time());
+                            if (length > maxGap && (outage == null || outage.getValue() <= before.time())) {
+                                findings.add(finding(key, before, after, length));
+                            }
+                        }));
         return findings.stream();
     }
 

@@ -5,10 +5,8 @@ import io.raftlog.checker.facts.Trace;
 import io.raftlog.history.History;
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -28,14 +26,14 @@ public final class Checker {
             new Losses(),
             new EarlyDeletions(),
             new CompactedKeys(),
-            new Transactions(),
+            new TransactionAtomicity(),
             new ExactlyOnce(),
             new TransactionCycles(),
             new Linearizability(),
             new SendOrder(),
             new OvertakenSends(),
-            new PollsWithin(),
-            new PollsBetween(),
+            new OrderWithinPolls(),
+            new OrderBetweenPolls(),
             new RealtimeLag(),
             new CommittedOffsets(),
             new ZombieCommits(),
@@ -43,38 +41,24 @@ public final class Checker {
             new GroupSkips(),
             new ResumeSkips(),
             new Availability(),
-            new Stuck(),
-            new Errors());
+            new StuckOperations(),
+            new UnexpectedErrors());
 
-    private final Set<Anomaly> silenced;
+    private Checker() {}
 
-    private Checker(Set<Anomaly> silenced) {
-        this.silenced = silenced;
-    }
-
-    /** The verdict on a history. */
     public static Verdict check(History history, Settings settings) {
-        return new Checker(EnumSet.noneOf(Anomaly.class)).judge(history, settings);
-    }
-
-    /** A checker without one detector, to test that the tests notice its absence. */
-    static Checker blindTo(Anomaly anomaly) {
-        return new Checker(EnumSet.of(anomaly));
-    }
-
-    Verdict judge(History history, Settings settings) {
         Facts facts = Facts.of(history, settings::logStart);
-        Map<Anomaly, Tally> tallies = new EnumMap<>(Anomaly.class);
-        TopicRegisters.Judgement topics = TopicRegisters.judge(facts);
+        Map<Anomaly, Occurrences> occurrences = new EnumMap<>(Anomaly.class);
+        TopicRegisters.Result topics = TopicRegisters.check(facts);
         Stream.concat(
                         DETECTORS.stream().flatMap(detector -> detector.find(facts, settings)),
                         topics.findings().stream())
-                .filter(finding -> !silenced.contains(finding.anomaly()))
-                .forEach(finding -> tallies.computeIfAbsent(finding.anomaly(), a -> new Tally())
+                .forEach(finding -> occurrences
+                        .computeIfAbsent(finding.anomaly(), a -> new Occurrences())
                         .add(finding));
         // An EnumMap keeps the order of the anomalies, root causes first.
-        List<Verdict.Case> cases = tallies.entrySet().stream()
-                .map(entry -> entry.getValue().as(entry.getKey()))
+        List<Verdict.Case> cases = occurrences.entrySet().stream()
+                .map(entry -> entry.getValue().toCase(entry.getKey()))
                 .toList();
         return new Verdict(cases, topics.undecided(), unseen(facts));
     }
@@ -88,18 +72,18 @@ public final class Checker {
     }
 
     /** The number of occurrences of an anomaly, and its first examples. */
-    private static final class Tally {
+    private static final class Occurrences {
         private final List<Finding> examples = new ArrayList<>();
         private long count;
 
         void add(Finding finding) {
             count++;
-            if (examples.size() < Verdict.EXAMPLES) {
+            if (examples.size() < Verdict.MAX_EXAMPLES) {
                 examples.add(finding);
             }
         }
 
-        Verdict.Case as(Anomaly anomaly) {
+        Verdict.Case toCase(Anomaly anomaly) {
             return new Verdict.Case(anomaly, count, examples);
         }
     }

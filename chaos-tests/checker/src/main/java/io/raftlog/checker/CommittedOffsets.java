@@ -25,62 +25,64 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>{@code commit-regress}: a {@code committed} returned a lower offset, or none, although a commit or another such
- *       answer with a higher one was over before it began, without a rewind in between
+ *       response with a higher one completed before it began, without a rewind in between
  *   <li>{@code phantom-commit}: it returned an offset that no commit had requested by then, except for failed ones
  * </ul>
  */
 final class CommittedOffsets implements Detector {
-    private record Answer(Operation operation, OptionalLong offset) {}
+    private record Response(Operation operation, OptionalLong offset) {}
 
     @Override
     public Stream<Finding> find(Facts facts, Settings settings) {
         Map<GroupPartition, List<Commit>> commits = Commit.all(facts);
-        Map<GroupPartition, List<Answer>> answers = new TreeMap<>();
+        Map<GroupPartition, List<Response>> responses = new TreeMap<>();
         for (Operation committed : facts.operations("committed")) {
             if (committed.isOk()) {
-                answers(committed)
-                        .forEach((partition, answer) -> answers.computeIfAbsent(partition, p -> new ArrayList<>())
-                                .add(answer));
+                responses(committed)
+                        .forEach((partition, response) -> responses
+                                .computeIfAbsent(partition, p -> new ArrayList<>())
+                                .add(response));
             }
         }
-        return answers.entrySet().stream().flatMap(entry -> {
+        return responses.entrySet().stream().flatMap(entry -> {
             List<Commit> ofPartition = commits.getOrDefault(entry.getKey(), List.of());
-            Predicate<Answer> isPhantom = phantoms(ofPartition);
+            Predicate<Response> isPhantom = phantoms(ofPartition);
             return Stream.concat(
                     regressions(entry.getKey(), ofPartition, entry.getValue(), isPhantom.negate()),
-                    entry.getValue().stream().filter(isPhantom).map(answer -> phantom(entry.getKey(), answer)));
+                    entry.getValue().stream().filter(isPhantom).map(response -> phantom(entry.getKey(), response)));
         });
     }
 
-    /** Partitions without an answer have no committed offset. */
-    private static Map<GroupPartition, Answer> answers(Operation committed) {
-        Map<String, OptionalLong> answered = committed.offsets();
-        Set<String> keys = new LinkedHashSet<>(answered.keySet());
-        if (committed.asked() instanceof EventPayload.Offsets asked) {
-            keys.addAll(asked.offsets().keySet());
+    /** Partitions that the response omits have no committed offset. */
+    private static Map<GroupPartition, Response> responses(Operation committed) {
+        Map<String, OptionalLong> returned = committed.offsets();
+        Set<String> keys = new LinkedHashSet<>(returned.keySet());
+        if (committed.request() instanceof EventPayload.Offsets request) {
+            keys.addAll(request.offsets().keySet());
         }
         String group = committed.text("g").orElse("");
-        Map<GroupPartition, Answer> answers = new HashMap<>();
-        keys.forEach(key -> answers.put(
+        Map<GroupPartition, Response> responses = new HashMap<>();
+        keys.forEach(key -> responses.put(
                 new GroupPartition(group, key),
-                new Answer(committed, answered.getOrDefault(key, OptionalLong.empty()))));
-        return answers;
+                new Response(committed, returned.getOrDefault(key, OptionalLong.empty()))));
+        return responses;
     }
 
     /**
-     * Sweeps over the answers in the order in which they began. A commit counts for all answers that begin after its
-     * end, until a rewind that may have followed it: one that began before an answer was there, and was not over when
-     * the commit began. An answer proves its offset like a commit, at some moment during the request.
+     * Sweeps over the responses in the order in which their requests began. A commit is a lower bound for all requests
+     * that begin after its end, unless a rewind may have followed it: one that began before a response arrived, and had
+     * not completed when the commit began. A response is a lower bound like a commit.
      *
-     * @param proves whether an answer proves its offset; consequences of a wrong answer are not reported
+     * @param proves whether a response is a lower bound; consequences of a wrong response are not reported
      */
     private static Stream<Finding> regressions(
-            GroupPartition partition, List<Commit> commits, List<Answer> answers, Predicate<Answer> proves) {
-        Stream<Commit> answered = answers.stream()
-                .filter(answer -> answer.offset().isPresent() && proves.test(answer))
-                .map(answer -> new Commit(answer.operation(), answer.offset().getAsLong()));
+            GroupPartition partition, List<Commit> commits, List<Response> responses, Predicate<Response> proves) {
+        Stream<Commit> returned = responses.stream()
+                .filter(response -> response.offset().isPresent() && proves.test(response))
+                .map(response ->
+                        new Commit(response.operation(), response.offset().getAsLong()));
         List<Commit> ended = Stream.concat(
-                        commits.stream().filter(commit -> commit.operation().isOk()), answered)
+                        commits.stream().filter(commit -> commit.operation().isOk()), returned)
                 .sorted(Comparator.comparingLong(commit -> commit.operation().end()))
                 .toList();
         List<Commit> rewinds = commits.stream()
@@ -91,17 +93,17 @@ final class CommittedOffsets implements Detector {
                 Comparator.comparingLong(Commit::offset).reversed());
         var findings = new ArrayList<Finding>();
         long seenUntil = Long.MIN_VALUE;
-        int over = 0;
+        int completed = 0;
         int rewound = 0;
-        LastEnds rewindEnds = new LastEnds();
-        answers.sort(Comparator.comparingLong(answer -> answer.operation().begin()));
-        for (Answer answer : answers) {
-            while (over < ended.size() && ended.get(over).operation().precedes(answer.operation())) {
-                highest.add(ended.get(over++));
+        RewindEnds rewindEnds = new RewindEnds();
+        responses.sort(Comparator.comparingLong(response -> response.operation().begin()));
+        for (Response response : responses) {
+            while (completed < ended.size() && ended.get(completed).operation().precedes(response.operation())) {
+                highest.add(ended.get(completed++));
             }
-            // Never goes back: an earlier answer that took longer also excuses later ones, which can only hide an
-            // anomaly.
-            seenUntil = Math.max(seenUntil, answer.operation().end());
+            // The bound only grows: a slow earlier response also excuses later ones.
+            // That can hide an anomaly, but never invents one.
+            seenUntil = Math.max(seenUntil, response.operation().end());
             while (rewound < rewinds.size() && rewinds.get(rewound).operation().begin() <= seenUntil) {
                 rewindEnds.add(rewinds.get(rewound++));
             }
@@ -109,20 +111,20 @@ final class CommittedOffsets implements Detector {
                 highest.remove();
             }
             Commit floor = highest.peek();
-            if (floor != null && answer.offset().orElse(-1) < floor.offset()) {
+            if (floor != null && response.offset().orElse(-1) < floor.offset()) {
                 findings.add(Finding.of(
                         COMMIT_REGRESS,
                         partition.toString(),
-                        "committed was " + floor.offset() + ", then " + said(answer),
+                        "committed was " + floor.offset() + ", then " + describe(response),
                         floor.operation().last(),
-                        answer.operation().last()));
+                        response.operation().last()));
             }
         }
         return findings.stream();
     }
 
-    /** Of several rewinds, the one that ended last, and the latest end of the others. */
-    private static final class LastEnds {
+    /** Tracks the rewind that ended last, and the latest end of all other rewinds. */
+    private static final class RewindEnds {
         private long last = Long.MIN_VALUE;
         private long lastOfOthers = Long.MIN_VALUE;
         private @Nullable Operation lastRewind;
@@ -138,34 +140,34 @@ final class CommittedOffsets implements Detector {
             }
         }
 
-        /** Whether one of them, except for the commit itself, was not over when the commit began. */
+        /** Whether a rewind other than the commit itself had not completed when the commit began. */
         boolean mayFollow(Commit commit) {
             long others = commit.operation().equals(lastRewind) ? lastOfOthers : last;
             return others >= commit.operation().begin();
         }
     }
 
-    /** Answers with an offset that no commit had requested by then. */
-    private static Predicate<Answer> phantoms(List<Commit> commits) {
-        Map<Long, Long> firstAsked = new HashMap<>();
+    /** Matches responses with an offset that no commit had requested by then. */
+    private static Predicate<Response> phantoms(List<Commit> commits) {
+        Map<Long, Long> firstInvoked = new HashMap<>();
         commits.stream()
                 .filter(commit -> !commit.operation().isFail())
                 .forEach(commit ->
-                        firstAsked.merge(commit.offset(), commit.operation().begin(), Math::min));
-        return answer -> answer.offset().isPresent()
-                && firstAsked.getOrDefault(answer.offset().getAsLong(), Long.MAX_VALUE)
-                        > answer.operation().end();
+                        firstInvoked.merge(commit.offset(), commit.operation().begin(), Math::min));
+        return response -> response.offset().isPresent()
+                && firstInvoked.getOrDefault(response.offset().getAsLong(), Long.MAX_VALUE)
+                        > response.operation().end();
     }
 
-    private static Finding phantom(GroupPartition partition, Answer answer) {
+    private static Finding phantom(GroupPartition partition, Response response) {
         return Finding.of(
                 PHANTOM_COMMIT,
                 partition.toString(),
-                said(answer) + " was committed, but no commit had requested it",
-                answer.operation().last());
+                describe(response) + " was committed, but no commit had requested it",
+                response.operation().last());
     }
 
-    private static String said(Answer answer) {
-        return answer.offset().isPresent() ? Long.toString(answer.offset().getAsLong()) : "nothing";
+    private static String describe(Response response) {
+        return response.offset().isPresent() ? Long.toString(response.offset().getAsLong()) : "nothing";
     }
 }

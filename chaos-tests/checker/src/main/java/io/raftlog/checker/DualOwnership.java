@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
 final class DualOwnership implements Detector {
     private record Ownership(GroupPartition partition, long generation) {}
 
-    private static final class Holding {
+    private static final class Tenure {
         final Operation join;
         long until = Long.MAX_VALUE;
 
-        Holding(Operation join) {
+        Tenure(Operation join) {
             this.join = join;
         }
 
@@ -36,12 +36,12 @@ final class DualOwnership implements Detector {
 
     @Override
     public Stream<Finding> find(Facts facts, Settings settings) {
-        Map<Ownership, List<Holding>> owners =
+        Map<Ownership, List<Tenure>> owners =
                 new TreeMap<>(Comparator.comparing(Ownership::partition).thenComparing(Ownership::generation));
-        Map<Long, Map<GroupPartition, List<Holding>>> held = new HashMap<>();
+        Map<Long, Map<GroupPartition, List<Tenure>>> held = new HashMap<>();
         for (Operation operation : facts.operations()) {
             switch (operation.function()) {
-                case "joined" -> take(operation, owners, held);
+                case "joined" -> acquire(operation, owners, held);
                 case "revoked" -> release(operation, held);
                 case "crash" -> releaseAll(operation, held);
                 default -> {}
@@ -50,65 +50,66 @@ final class DualOwnership implements Detector {
         return owners.entrySet().stream().flatMap(entry -> overlaps(entry.getKey(), entry.getValue()));
     }
 
-    private static void take(
-            Operation join, Map<Ownership, List<Holding>> owners, Map<Long, Map<GroupPartition, List<Holding>>> held) {
+    private static void acquire(
+            Operation join, Map<Ownership, List<Tenure>> owners, Map<Long, Map<GroupPartition, List<Tenure>>> held) {
         if (!join.isOk() || join.number("gen").isEmpty()) {
             return;
         }
         for (String key : join.keys()) {
             GroupPartition partition = new GroupPartition(join.text("g").orElse(""), key);
-            Holding holding = new Holding(join);
+            Tenure tenure = new Tenure(join);
             owners.computeIfAbsent(new Ownership(partition, join.number("gen").getAsLong()), o -> new ArrayList<>())
-                    .add(holding);
+                    .add(tenure);
             held.computeIfAbsent(join.process(), p -> new HashMap<>())
                     .computeIfAbsent(partition, p -> new ArrayList<>())
-                    .add(holding);
+                    .add(tenure);
         }
     }
 
-    private static void release(Operation revoke, Map<Long, Map<GroupPartition, List<Holding>>> held) {
-        Map<GroupPartition, List<Holding>> own = held.getOrDefault(revoke.process(), Map.of());
+    private static void release(Operation revoke, Map<Long, Map<GroupPartition, List<Tenure>>> held) {
+        Map<GroupPartition, List<Tenure>> own = held.getOrDefault(revoke.process(), Map.of());
         for (String key : revoke.keys()) {
-            List<Holding> over = own.remove(new GroupPartition(revoke.text("g").orElse(""), key));
-            if (over != null) {
-                over.forEach(holding -> holding.until = revoke.begin());
+            List<Tenure> released =
+                    own.remove(new GroupPartition(revoke.text("g").orElse(""), key));
+            if (released != null) {
+                released.forEach(tenure -> tenure.until = revoke.begin());
             }
         }
     }
 
-    private static void releaseAll(Operation crash, Map<Long, Map<GroupPartition, List<Holding>>> held) {
-        Map<GroupPartition, List<Holding>> own = held.remove(crash.process());
+    private static void releaseAll(Operation crash, Map<Long, Map<GroupPartition, List<Tenure>>> held) {
+        Map<GroupPartition, List<Tenure>> own = held.remove(crash.process());
         if (own != null) {
-            own.values().forEach(holdings -> holdings.forEach(holding -> holding.until = crash.begin()));
+            own.values().forEach(tenures -> tenures.forEach(tenure -> tenure.until = crash.begin()));
         }
     }
 
     /** Compares each ownership with the earlier one of another process that lasts longest. */
-    private static Stream<Finding> overlaps(Ownership ownership, List<Holding> holdings) {
-        holdings.sort(Comparator.comparingLong(Holding::from));
+    private static Stream<Finding> overlaps(Ownership ownership, List<Tenure> tenures) {
+        tenures.sort(Comparator.comparingLong(Tenure::from));
         var findings = new ArrayList<Finding>();
-        @Nullable Holding longest = null;
-        @Nullable Holding longestOfOthers = null;
-        for (Holding holding : holdings) {
-            Holding other =
-                    longest != null && longest.join.process() != holding.join.process() ? longest : longestOfOthers;
-            if (other != null && holding.from() < other.until && other.from() < holding.until) {
-                findings.add(finding(ownership, other, holding));
+        @Nullable Tenure longest = null;
+        @Nullable Tenure longestOfOthers = null;
+        for (Tenure tenure : tenures) {
+            Tenure other =
+                    longest != null && longest.join.process() != tenure.join.process() ? longest : longestOfOthers;
+            if (other != null && tenure.from() < other.until && other.from() < tenure.until) {
+                findings.add(finding(ownership, other, tenure));
             }
-            if (longest == null || holding.until >= longest.until) {
-                if (longest != null && longest.join.process() != holding.join.process()) {
+            if (longest == null || tenure.until >= longest.until) {
+                if (longest != null && longest.join.process() != tenure.join.process()) {
                     longestOfOthers = longest;
                 }
-                longest = holding;
-            } else if (holding.join.process() != longest.join.process()
-                    && (longestOfOthers == null || holding.until >= longestOfOthers.until)) {
-                longestOfOthers = holding;
+                longest = tenure;
+            } else if (tenure.join.process() != longest.join.process()
+                    && (longestOfOthers == null || tenure.until >= longestOfOthers.until)) {
+                longestOfOthers = tenure;
             }
         }
         return findings.stream();
     }
 
-    private static Finding finding(Ownership ownership, Holding one, Holding other) {
+    private static Finding finding(Ownership ownership, Tenure one, Tenure other) {
         return Finding.of(
                 DUAL_OWNERSHIP,
                 ownership.partition().toString(),

@@ -36,6 +36,6 @@ final class Duplicates implements Detector {
                 trace.value() + " is at " + trace.offsetCount() + " offsets, from "
                         + trace.firstOffset().orElseThrow() + " to "
                         + trace.lastOffset().orElseThrow(),
-                CitedEvents.of(trace));
+                trace.events());
     }
 }

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * {@code early-deletion}: a {@code begin} of a topic without retention ({@code x.retention} is false) answered a log
+ * {@code early-deletion}: a {@code begin} of a topic without retention ({@code x.retention} is false) returned a log
  * start that no {@code trim} had requested by then. Other detectors accept the loss of any record below the log start.
  * n log n.
  */

@@ -43,16 +43,16 @@ final class Graph {
     }
 
     private final class Search {
-        private static final int UNSEEN = 0;
+        private static final int UNVISITED = 0;
 
         /** The edges of node n are {@code targets[starts[n] .. starts[n + 1])}. */
         private final int[] starts = new int[size + 1];
 
         private final int[] targets = new int[edges];
         private final int[] next = new int[size];
-        private final int[] seen = new int[size];
-        private final int[] lowest = new int[size];
-        private final boolean[] open = new boolean[size];
+        private final int[] discovery = new int[size];
+        private final int[] lowLink = new int[size];
+        private final boolean[] onStack = new boolean[size];
         private final int[] path = new int[size];
         private final int[] stack = new int[size];
         private int depth;
@@ -63,7 +63,7 @@ final class Graph {
         List<List<Integer>> run() {
             sortEdges();
             for (int root = 0; root < size; root++) {
-                if (seen[root] == UNSEEN) {
+                if (discovery[root] == UNVISITED) {
                     enter(root);
                     while (depth > 0) {
                         step(path[depth - 1]);
@@ -88,9 +88,9 @@ final class Graph {
         }
 
         private void enter(int node) {
-            seen[node] = ++clock;
-            lowest[node] = clock;
-            open[node] = true;
+            discovery[node] = ++clock;
+            lowLink[node] = clock;
+            onStack[node] = true;
             path[depth++] = node;
             stack[stacked++] = node;
         }
@@ -98,18 +98,18 @@ final class Graph {
         private void step(int node) {
             if (next[node] < starts[node + 1]) {
                 int target = targets[next[node]++];
-                if (seen[target] == UNSEEN) {
+                if (discovery[target] == UNVISITED) {
                     enter(target);
-                } else if (open[target]) {
-                    lowest[node] = Math.min(lowest[node], seen[target]);
+                } else if (onStack[target]) {
+                    lowLink[node] = Math.min(lowLink[node], discovery[target]);
                 }
                 return;
             }
             depth--;
             if (depth > 0) {
-                lowest[path[depth - 1]] = Math.min(lowest[path[depth - 1]], lowest[node]);
+                lowLink[path[depth - 1]] = Math.min(lowLink[path[depth - 1]], lowLink[node]);
             }
-            if (lowest[node] == seen[node]) {
+            if (lowLink[node] == discovery[node]) {
                 close(node);
             }
         }
@@ -119,7 +119,7 @@ final class Graph {
             int member;
             do {
                 member = stack[--stacked];
-                open[member] = false;
+                onStack[member] = false;
                 members.add(member);
             } while (member != root);
             if (members.size() > 1) {

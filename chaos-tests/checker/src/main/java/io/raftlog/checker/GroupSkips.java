@@ -3,9 +3,10 @@ package io.raftlog.checker;
 import static io.raftlog.checker.Anomaly.GROUP_SKIP;
 
 import io.raftlog.checker.facts.Facts;
-import io.raftlog.checker.facts.Order;
+import io.raftlog.checker.facts.OffsetOrder;
 import io.raftlog.checker.facts.PartitionFacts;
 import io.raftlog.checker.facts.Scan;
+import io.raftlog.checker.facts.Trace;
 import io.raftlog.history.Event;
 import io.raftlog.history.Operation;
 import io.raftlog.history.Read;
@@ -26,7 +27,7 @@ import java.util.stream.Stream;
  * {@code group-skip}: the group of {@code group_check} has committed past a record that was never delivered to any of
  * its members. Only for groups that commit after processing. Linear.
  *
- * <p>The final offset is the last answer of {@code committed}, or else the highest successful commit. Deliveries are
+ * <p>The final offset is the last result of {@code committed}, or else the highest successful commit. Deliveries are
  * polls with any outcome by processes that acted as members of the group, or name it in {@code x.g}; if there are none
  * of these, all polls.
  */
@@ -37,7 +38,7 @@ final class GroupSkips implements Detector {
             return Stream.empty();
         }
         String group = settings.groupCheck().get();
-        Map<String, OptionalLong> committed = committedInTheEnd(facts, group);
+        Map<String, OptionalLong> committed = finalOffsets(facts, group);
         Map<String, Set<Long>> delivered = delivered(facts, group);
         var findings = new ArrayList<Finding>();
         committed.forEach((key, offset) -> facts.partition(key)
@@ -46,7 +47,7 @@ final class GroupSkips implements Detector {
         return findings.stream();
     }
 
-    private static Map<String, OptionalLong> committedInTheEnd(Facts facts, String group) {
+    private static Map<String, OptionalLong> finalOffsets(Facts facts, String group) {
         Map<String, OptionalLong> committed = new HashMap<>();
         Commit.all(facts).forEach((partition, commits) -> {
             if (partition.group().equals(group)) {
@@ -73,9 +74,9 @@ final class GroupSkips implements Detector {
         List<Operation> polls = Stream.of("poll", "txn")
                 .flatMap(function -> facts.operations(function).stream())
                 .toList();
-        List<Operation> ofMembers =
+        List<Operation> memberPolls =
                 polls.stream().filter(poll -> members.contains(poll.process())).toList();
-        return offsets(ofMembers.isEmpty() ? polls : ofMembers);
+        return offsets(memberPolls.isEmpty() ? polls : memberPolls);
     }
 
     private static Map<String, Set<Long>> offsets(Collection<Operation> polls) {
@@ -92,7 +93,7 @@ final class GroupSkips implements Detector {
     private static List<Finding> skipped(
             PartitionFacts partition, String group, long committed, Set<Long> delivered, Settings settings) {
         long start = partition.scan().map(Scan::start).orElse(settings.logStart(partition.key()));
-        Order order = partition.order();
+        OffsetOrder order = partition.order();
         var findings = new ArrayList<Finding>();
         for (int n = 0; n < order.size() && order.offset(n) < committed; n++) {
             long offset = order.offset(n);
@@ -101,7 +102,7 @@ final class GroupSkips implements Detector {
                         GROUP_SKIP,
                         group + " " + partition.key(),
                         "committed " + committed + ", and the record at " + offset + " was never delivered",
-                        partition.traceAt(offset).map(CitedEvents::of).orElse(new Event[0])));
+                        partition.traceAt(offset).map(Trace::events).orElse(new Event[0])));
             }
         }
         return findings;

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  *   <li>{@code phantom}: it was never sent to this partition, or its checksum is wrong
  *   <li>{@code aborted-read}: all sends of it failed for certain. Also found if a client reports an unknown outcome as
  *       a failure
- *   <li>{@code future-read}: its first read was over before its first send began. This is impossible: the recorder or
+ *   <li>{@code future-read}: its first read completed before its first send began. This is impossible: the recorder or
  *       its clock is broken
  * </ul>
  */
@@ -44,7 +44,7 @@ final class ImpossibleReads implements Detector {
         Stream<Finding> aborted = write.isFail()
                 ? Stream.of(Finding.of(ABORTED_READ, key, read + ", although its send failed", write.last(), reader))
                 : Stream.empty();
-        Stream<Finding> early = reader.time() < trace.firstAsked()
+        Stream<Finding> early = reader.time() < trace.firstInvoked()
                 ? Stream.of(Finding.of(FUTURE_READ, key, read + " before it was sent", reader, write.invoke()))
                 : Stream.empty();
         return Stream.concat(early, aborted);

@@ -44,7 +44,7 @@ final class InconsistentOffsets implements Detector {
     private static Finding finding(String key, List<RecordPlacement> sameOffset) {
         List<Trace> traces = sameOffset.stream()
                 .map(RecordPlacement::trace)
-                .limit(Verdict.EXAMPLES)
+                .limit(Verdict.MAX_EXAMPLES)
                 .toList();
         String values = traces.stream().map(trace -> trace.value().toString()).collect(Collectors.joining(" and "));
         List<Event> events = traces.stream().map(InconsistentOffsets::witness).toList();

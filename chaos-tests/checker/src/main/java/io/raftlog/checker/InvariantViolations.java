@@ -5,7 +5,7 @@ import java.util.Optional;
 
 /** Texts that programs print after a violated invariant, as opposed to errors of disks, networks or callers. */
 public final class InvariantViolations {
-    private static final List<String> SIGNS = List.of(
+    private static final List<String> MARKERS = List.of(
             "IllegalStateException",
             "NullPointerException",
             "AssertionError",
@@ -30,6 +30,6 @@ public final class InvariantViolations {
 
     /** The first of these texts that occurs in {@code text}. */
     public static Optional<String> in(String text) {
-        return SIGNS.stream().filter(text::contains).findFirst();
+        return MARKERS.stream().filter(text::contains).findFirst();
     }
 }

@@ -22,22 +22,22 @@ import java.util.TreeMap;
  */
 final class KnownRecords {
     /** A client learned of a record. */
-    record Noted(String key, long offset, Event by) {}
+    record Observation(String key, long offset, Event event) {}
 
     static final KnownRecords NONE = new KnownRecords();
 
-    /** The first event with each new highest offset; and the same by its time. */
-    private final TreeMap<Long, Noted> highest = new TreeMap<>();
+    /** The first observation of each new highest offset, by offset and by time. */
+    private final TreeMap<Long, Observation> highest = new TreeMap<>();
 
-    private final TreeMap<Long, Noted> byTime = new TreeMap<>();
+    private final TreeMap<Long, Observation> byTime = new TreeMap<>();
     /** By the start of a send: the first record that became known of those sent then or later. */
-    private final TreeMap<Long, Noted> bySend = new TreeMap<>();
+    private final TreeMap<Long, Observation> bySend = new TreeMap<>();
 
     private KnownRecords() {}
 
-    /** By partition. */
+    /** The known records of each partition. */
     static Map<String, KnownRecords> of(Facts facts) {
-        var noted = new ArrayList<Noted>();
+        var observations = new ArrayList<Observation>();
         Map<String, KnownRecords> known = new HashMap<>();
         List<Operation> operations = facts.operations();
         // Backward, so that later sends are processed first.
@@ -46,10 +46,10 @@ final class KnownRecords {
             if (operation.isOk() && operation.is("send")) {
                 for (MicroOp.Write write : operation.writes()) {
                     if (write instanceof MicroOp.Sent sent) {
-                        var note = new Noted(sent.key(), sent.offset(), operation.last());
-                        noted.add(note);
-                        known.computeIfAbsent(note.key(), key -> new KnownRecords())
-                                .sent(operation.begin(), note);
+                        var observation = new Observation(sent.key(), sent.offset(), operation.last());
+                        observations.add(observation);
+                        known.computeIfAbsent(observation.key(), key -> new KnownRecords())
+                                .sent(operation.begin(), observation);
                     }
                 }
             } else if (operation.isOk() && operation.is("poll")) {
@@ -58,43 +58,45 @@ final class KnownRecords {
                         .forEach(poll -> poll.forEach((key, reads) -> reads.stream()
                                 .mapToLong(Read::offset)
                                 .max()
-                                .ifPresent(offset -> noted.add(new Noted(key, offset, operation.last())))));
+                                .ifPresent(
+                                        offset -> observations.add(new Observation(key, offset, operation.last())))));
             }
         }
-        noted.sort(Comparator.comparingLong(note -> note.by().time()));
-        noted.forEach(note ->
-                known.computeIfAbsent(note.key(), key -> new KnownRecords()).add(note));
+        observations.sort(
+                Comparator.comparingLong(observation -> observation.event().time()));
+        observations.forEach(observation -> known.computeIfAbsent(observation.key(), key -> new KnownRecords())
+                .add(observation));
         return known;
     }
 
-    private void sent(long begin, Noted note) {
-        Map.Entry<Long, Noted> later = bySend.firstEntry();
-        boolean first =
-                later == null || note.by().time() < later.getValue().by().time();
-        bySend.put(begin, first ? note : later.getValue());
+    private void sent(long begin, Observation observation) {
+        Map.Entry<Long, Observation> later = bySend.firstEntry();
+        boolean first = later == null
+                || observation.event().time() < later.getValue().event().time();
+        bySend.put(begin, first ? observation : later.getValue());
     }
 
     /** Must be called in the order of time. */
-    private void add(Noted note) {
-        if (highest.isEmpty() || note.offset() > highest.lastKey()) {
-            highest.put(note.offset(), note);
-            byTime.put(note.by().time(), note);
+    private void add(Observation observation) {
+        if (highest.isEmpty() || observation.offset() > highest.lastKey()) {
+            highest.put(observation.offset(), observation);
+            byTime.put(observation.event().time(), observation);
         }
     }
 
     /** The first event that showed a record after this offset. */
-    Optional<Noted> behind(long offset) {
+    Optional<Observation> firstAbove(long offset) {
         return Optional.ofNullable(highest.higherEntry(offset)).map(Map.Entry::getValue);
     }
 
     /** The first record that became known of those sent after this time. */
-    Optional<Noted> sentAfter(long time) {
+    Optional<Observation> sentAfter(long time) {
         return Optional.ofNullable(bySend.higherEntry(time)).map(Map.Entry::getValue);
     }
 
     /** The highest offset that was known before this time. */
     OptionalLong highestBefore(long time) {
-        Map.Entry<Long, Noted> before = byTime.lowerEntry(time);
+        Map.Entry<Long, Observation> before = byTime.lowerEntry(time);
         return before == null
                 ? OptionalLong.empty()
                 : OptionalLong.of(before.getValue().offset());

@@ -17,16 +17,16 @@ import java.util.stream.Stream;
 
 /**
  * Checks whether a partition is linearizable: {@code realtime-inversion} for a send, {@code stale-end-offset} for an
- * {@code end} that misses something which was over before it began. Complete without a search, because values are
+ * {@code end} that misses an operation which completed before it began. Complete without a search, because values are
  * unique and offsets are a total order: an append at offset o has position 2o + 1, an end offset e position 2e. Ignores
  * sends in transactions, whose order is that of the commit. n log n.
  *
- * <p>A send with an unknown outcome counts where it was read: it must not lie before operations that were over when it
- * began, but requires nothing of later ones.
+ * <p>A send with an unknown outcome counts where it was read: it must not lie before operations that completed before
+ * it began, but requires nothing of later ones.
  */
 final class Linearizability implements Detector {
     /** Higher offsets would overflow the position; no log has them. */
-    private static final long HIGHEST = Long.MAX_VALUE / 2 - 1;
+    private static final long MAX_OFFSET = Long.MAX_VALUE / 2 - 1;
 
     @Override
     public Stream<Finding> find(Facts facts, Settings settings) {
@@ -35,16 +35,16 @@ final class Linearizability implements Detector {
                 .filter(send -> !send.isFail())
                 .forEach(send -> send.writes()
                         .forEach(write -> append(facts, send, write)
-                                .ifPresent(
-                                        offset -> add(effects, write.key(), send, 2 * Math.min(offset, HIGHEST) + 1))));
+                                .ifPresent(offset ->
+                                        add(effects, write.key(), send, 2 * Math.min(offset, MAX_OFFSET) + 1))));
         facts.operations("end").stream()
                 .filter(Operation::isOk)
                 .forEach(end -> end.offsets()
                         .forEach((key, offset) ->
-                                offset.ifPresent(value -> add(effects, key, end, 2 * Math.min(value, HIGHEST)))));
+                                offset.ifPresent(value -> add(effects, key, end, 2 * Math.min(value, MAX_OFFSET)))));
         var findings = new ArrayList<Finding>();
-        effects.forEach((key, ofKey) ->
-                RealTimeSweep.inversions(ofKey, ofKey, (before, after) -> findings.add(finding(key, before, after))));
+        effects.forEach((key, partitionEffects) -> RealTimeSweep.inversions(
+                partitionEffects, partitionEffects, (before, after) -> findings.add(finding(key, before, after))));
         return findings.stream();
     }
 
@@ -65,13 +65,15 @@ final class Linearizability implements Detector {
         return Finding.of(
                 isEnd ? STALE_END_OFFSET : REALTIME_INVERSION,
                 key,
-                named(before) + " was over before " + named(after) + " began",
+                describe(before) + " completed before " + describe(after) + " began",
                 before.operation().last(),
                 after.operation().last());
     }
 
-    private static String named(Effect effect) {
+    private static String describe(Effect effect) {
         long offset = effect.position() / 2;
-        return effect.operation().is("end") ? "the answer that the end is " + offset : "the append at " + offset;
+        return effect.operation().is("end")
+                ? "the query that returned end offset " + offset
+                : "the append at " + offset;
     }
 }

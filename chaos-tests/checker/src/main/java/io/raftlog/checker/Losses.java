@@ -32,7 +32,7 @@ final class Losses implements Detector {
                 .filter(partition -> !partition.isCompacted())
                 .flatMap(partition -> Stream.concat(
                         partition.scan().stream().flatMap(scan -> missing(partition, scan)),
-                        passedOver(partition, settings)));
+                        neverRead(partition, settings)));
     }
 
     private static Stream<Finding> missing(PartitionFacts partition, Scan scan) {
@@ -71,7 +71,7 @@ final class Losses implements Detector {
                         scan.operation().last()));
     }
 
-    private static Stream<Finding> passedOver(PartitionFacts partition, Settings settings) {
+    private static Stream<Finding> neverRead(PartitionFacts partition, Settings settings) {
         OptionalLong highestRead = partition.traces().stream()
                 .filter(trace -> trace.firstReader().isPresent())
                 .mapToLong(trace -> trace.firstOffset().orElseThrow())
@@ -88,7 +88,7 @@ final class Losses implements Detector {
                 .map(trace -> Finding.of(
                         LOST_WRITE,
                         partition.key(),
-                        trace.value() + " was written" + at(trace.lastOffset()) + " and never read; reads went on to "
+                        trace.value() + " was written" + at(trace.lastOffset()) + " and never read; reads reached "
                                 + highestRead.getAsLong(),
                         writer(trace)));
     }

@@ -15,7 +15,7 @@ import java.util.TreeMap;
  */
 final class MajorityTime {
     /** Start and end of the times without a majority. */
-    private final TreeMap<Long, Long> without = new TreeMap<>();
+    private final TreeMap<Long, Long> outages = new TreeMap<>();
 
     MajorityTime(List<Event> events) {
         Long since = null;
@@ -25,12 +25,12 @@ final class MajorityTime {
             if (majority.isPresent() && !majority.get() && since == null) {
                 since = event.time();
             } else if (majority.isPresent() && majority.get() && since != null) {
-                without.put(since, event.time());
+                outages.put(since, event.time());
                 since = null;
             }
         }
         if (since != null) {
-            without.put(since, Long.MAX_VALUE);
+            outages.put(since, Long.MAX_VALUE);
         }
     }
 
@@ -38,14 +38,14 @@ final class MajorityTime {
     long longest(long from, long to) {
         long longest = 0;
         long begin = from;
-        Map.Entry<Long, Long> gap = without.floorEntry(from);
+        Map.Entry<Long, Long> gap = outages.floorEntry(from);
         if (gap == null || gap.getValue() <= from) {
-            gap = without.higherEntry(from);
+            gap = outages.higherEntry(from);
         }
         while (gap != null && gap.getKey() < to) {
             longest = Math.max(longest, gap.getKey() - begin);
             begin = gap.getValue();
-            gap = without.higherEntry(gap.getKey());
+            gap = outages.higherEntry(gap.getKey());
         }
         return Math.max(longest, to - begin);
     }

@@ -16,9 +16,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * {@code overtaken-send}: one leader appended an earlier and a later request of one connection ({@code x.conn}), but not
- * a request between them. A producer without idempotence sends that one again, and it lands behind the later one. Linear,
- * times the number of leader epochs.
+ * {@code overtaken-send}: one leader appended an earlier and a later request of one connection ({@code x.conn}), but
+ * not a request between them. A producer without idempotence sends that one again, and it is appended after the later
+ * one. Linear, times the number of leader epochs.
  *
  * <p>Faults reorder the records of such a producer in any cluster, so these are allowed: a request on another
  * connection, a change of the leader epoch between the two appends ({@code x.epochs} of the final scan), and a refusal
@@ -57,7 +57,7 @@ final class OvertakenSends implements Detector {
         return findings.stream();
     }
 
-    /** False if the scan does not say where its epochs begin. */
+    /** False if the scan does not record where its epochs begin. */
     private static boolean inOneEpoch(Scan scan, String key, long earlier, long later) {
         return scan.operation().source("epochs").object("epochs").get(key) instanceof List<?> starts
                 && starts.stream()
@@ -66,7 +66,7 @@ final class OvertakenSends implements Detector {
 
     private static Finding finding(String key, Operation missing, Operation later, long before, long after) {
         String what = "one leader appended requests of one connection at %d and %d, but not one between them: %s"
-                .formatted(before, after, missing.text("why").orElse("no answer"));
+                .formatted(before, after, missing.text("why").orElse("no response"));
         return Finding.of(OVERTAKEN_SEND, key, what, missing.last(), later.last());
     }
 }

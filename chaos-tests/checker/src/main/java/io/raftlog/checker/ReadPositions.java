@@ -6,7 +6,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The position of each process in each partition, under its current assignment. {@code assign}, {@code subscribe},
@@ -27,10 +26,10 @@ final class ReadPositions {
     private final Map<Long, Reader> readers = new HashMap<>();
 
     /** Handles operations that change the assignment or position; ignores others. */
-    void notice(Operation operation) {
+    void update(Operation operation) {
         switch (operation.function()) {
-            case "assign", "crash" -> restart(operation, false);
-            case "subscribe", "joined", "revoked" -> restart(operation, true);
+            case "assign", "crash" -> reset(operation, false);
+            case "subscribe", "joined", "revoked" -> reset(operation, true);
             case "seek" -> {
                 Map<String, Position> positions = reader(operation).positions;
                 List<String> keys = operation.keys();
@@ -43,7 +42,7 @@ final class ReadPositions {
         }
     }
 
-    private void restart(Operation operation, boolean inGroup) {
+    private void reset(Operation operation, boolean inGroup) {
         Reader reader = reader(operation);
         reader.positions.clear();
         reader.inGroup = inGroup;
@@ -54,7 +53,7 @@ final class ReadPositions {
         return Optional.ofNullable(reader(operation).positions.get(key));
     }
 
-    /** By partition. */
+    /** The positions of the operation's process, by partition. */
     Map<String, Position> positions(Operation operation) {
         return reader(operation).positions;
     }
@@ -73,11 +72,6 @@ final class ReadPositions {
     }
 
     private Reader reader(Operation operation) {
-        @Nullable Reader known = readers.get(operation.process());
-        if (known == null) {
-            known = new Reader();
-            readers.put(operation.process(), known);
-        }
-        return known;
+        return readers.computeIfAbsent(operation.process(), process -> new Reader());
     }
 }

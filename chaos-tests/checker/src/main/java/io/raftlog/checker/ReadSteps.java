@@ -11,7 +11,7 @@ import java.util.OptionalInt;
  * same or lower. So a value at two offsets counts as seen twice, and the record after the second is no gap.
  */
 final class ReadSteps {
-    /** The kinds of steps. */
+
     enum Step {
         NEXT,
         SKIP,

@@ -8,11 +8,11 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds operations with a lower position than one that was over before they began.
+ * Finds operations with a lower position than one that completed before they began.
  *
  * <p>Positions are a total preorder, and real time is an interval order. A cycle in their union must contain a
  * real-time edge X → Y with position(X) above position(Y); without one, there is an order of all operations that agrees
- * with both. So it is enough to check pairs, and of all operations that were over before Y began, only the one with the
+ * with both. So it is enough to check pairs, and of all operations that completed before Y began, only the one with the
  * highest position. n log n for sorting.
  */
 final class RealTimeSweep {
@@ -22,24 +22,24 @@ final class RealTimeSweep {
     private RealTimeSweep() {}
 
     /**
-     * Reports for each of {@code later} the highest of {@code earlier} that was over before it began, if that is above
+     * Reports for each of {@code later} the highest of {@code earlier} that completed before it began, if that is above
      * it. An operation that ends when another begins is concurrent with it. One that never ended, or has an unknown
-     * outcome, is before nothing.
+     * outcome, precedes no other.
      */
-    static void inversions(List<Effect> earlier, List<Effect> later, BiConsumer<Effect, Effect> found) {
+    static void inversions(List<Effect> earlier, List<Effect> later, BiConsumer<Effect, Effect> listener) {
         var ends = new ArrayList<>(earlier);
         ends.sort(Comparator.comparingLong(effect -> effect.operation().end()));
         var begins = new ArrayList<>(later);
         begins.sort(Comparator.comparingLong(effect -> effect.operation().begin()));
         @Nullable Effect highest = null;
-        int over = 0;
+        int completed = 0;
         for (Effect effect : begins) {
-            while (over < ends.size() && ends.get(over).operation().precedes(effect.operation())) {
-                Effect next = ends.get(over++);
+            while (completed < ends.size() && ends.get(completed).operation().precedes(effect.operation())) {
+                Effect next = ends.get(completed++);
                 highest = highest == null || next.position() > highest.position() ? next : highest;
             }
             if (highest != null && highest.position() > effect.position()) {
-                found.accept(highest, effect);
+                listener.accept(highest, effect);
             }
         }
     }

@@ -2,7 +2,7 @@ package io.raftlog.checker;
 
 import static io.raftlog.checker.Anomaly.REALTIME_LAG;
 
-import io.raftlog.checker.KnownRecords.Noted;
+import io.raftlog.checker.KnownRecords.Observation;
 import io.raftlog.checker.facts.Facts;
 import io.raftlog.history.Operation;
 import io.raftlog.history.Read;
@@ -41,8 +41,10 @@ final class RealtimeLag implements Detector {
     /** The state of a process besides its positions. */
     private static final class Reader {
         /** The start times of its latest polls that returned everything known of the partitions they returned. */
-        final List<Long> thorough = new ArrayList<>();
-        /** Assigned partitions of which it was given nothing: since when its position is fixed, if it is. */
+        final List<Long> completePolls = new ArrayList<>();
+        /**
+         * Assigned partitions that have returned no records, with the time since which the position is fixed, or null.
+         */
         final Map<String, @Nullable Long> unread = new HashMap<>();
 
         long assigned;
@@ -50,16 +52,16 @@ final class RealtimeLag implements Detector {
         /** The first of these polls that began after this time. */
         Optional<Long> firstAfter(long time) {
             int low = 0;
-            int high = thorough.size();
+            int high = completePolls.size();
             while (low < high) {
                 int middle = (low + high) >>> 1;
-                if (thorough.get(middle) <= time) {
+                if (completePolls.get(middle) <= time) {
                     low = middle + 1;
                 } else {
                     high = middle;
                 }
             }
-            return low < thorough.size() ? Optional.of(thorough.get(low)) : Optional.empty();
+            return low < completePolls.size() ? Optional.of(completePolls.get(low)) : Optional.empty();
         }
     }
 
@@ -81,35 +83,35 @@ final class RealtimeLag implements Detector {
         }
 
         Stream<Finding> findings() {
-            facts.operations().forEach(this::follow);
+            facts.operations().forEach(this::visit);
             return findings.stream();
         }
 
-        private void follow(Operation operation) {
-            positions.notice(operation);
+        private void visit(Operation operation) {
+            positions.update(operation);
             Reader reader = readers.computeIfAbsent(operation.process(), process -> new Reader());
-            notice(operation, reader);
+            update(operation, reader);
             List<?> rebalanced = operation.source("rebalance").list("rebalance");
             rebalanced.forEach(key -> forget(operation, reader, key.toString()));
             if (operation.is("poll") || operation.is("txn")) {
                 if (!operation.isOk() || !rebalanced.isEmpty()) {
-                    // It is no longer clear where it continues, or what it should have returned.
-                    reader.thorough.clear();
+                    // The position is now unknown, and so is what a poll should return.
+                    reader.completePolls.clear();
                 }
                 if (operation.isOk()) {
-                    Set<String> given = given(operation);
+                    Set<String> returned = returned(operation);
                     if (operation.is("poll") && operation.begin() >= healed) {
-                        judge(operation, reader, given);
+                        check(operation, reader, returned);
                     }
                     advance(operation, reader, rebalanced);
                 }
             }
         }
 
-        private static void notice(Operation operation, Reader reader) {
+        private static void update(Operation operation, Reader reader) {
             switch (operation.function()) {
                 case "assign", "crash", "subscribe", "joined", "revoked" -> {
-                    reader.thorough.clear();
+                    reader.completePolls.clear();
                     reader.unread.clear();
                     reader.assigned = operation.end();
                     if (operation.is("assign") && operation.isOk()) {
@@ -117,7 +119,7 @@ final class RealtimeLag implements Detector {
                     }
                 }
                 case "seek" -> {
-                    reader.thorough.clear();
+                    reader.completePolls.clear();
                     if (operation.keys().isEmpty()) {
                         reader.unread.clear();
                     }
@@ -132,43 +134,43 @@ final class RealtimeLag implements Detector {
             reader.unread.remove(key);
         }
 
-        private static Set<String> given(Operation operation) {
-            Set<String> given = new HashSet<>();
+        private static Set<String> returned(Operation operation) {
+            Set<String> returned = new HashSet<>();
             operation
                     .polls()
                     .forEach(poll -> poll.forEach((key, reads) -> {
                         if (!reads.isEmpty()) {
-                            given.add(key);
+                            returned.add(key);
                         }
                     }));
-            return given;
+            return returned;
         }
 
-        private void judge(Operation poll, Reader reader, Set<String> given) {
-            if (!isThorough(poll)) {
-                reader.thorough.clear();
+        private void check(Operation poll, Reader reader, Set<String> returned) {
+            if (!isComplete(poll)) {
+                reader.completePolls.clear();
                 return;
             }
-            reader.thorough.add(poll.begin());
+            reader.completePolls.add(poll.begin());
             positions.positions(poll).forEach((key, position) -> {
-                if (!given.contains(key)) {
+                if (!returned.contains(key)) {
                     known(key)
-                            .behind(position.read().offset())
-                            .filter(news -> isLate(poll, reader, given, news))
-                            .ifPresent(news -> findings.add(
-                                    finding("had read up to " + position.read().offset(), news, poll)));
+                            .firstAbove(position.read().offset())
+                            .filter(observation -> isLate(poll, reader, returned, observation))
+                            .ifPresent(observation -> findings.add(
+                                    finding("had read up to " + position.read().offset(), observation, poll)));
                 }
             });
             reader.unread.replaceAll((key, since) -> {
                 if (since == null) {
-                    boolean inPlace = poll.begin() - Math.max(reader.assigned, healed) > bound;
-                    return inPlace ? (Long) poll.end() : null;
+                    boolean positioned = poll.begin() - Math.max(reader.assigned, healed) > bound;
+                    return positioned ? (Long) poll.end() : null;
                 }
-                if (!given.contains(key)) {
+                if (!returned.contains(key)) {
                     known(key)
                             .sentAfter(since)
-                            .filter(news -> isLate(poll, reader, given, news))
-                            .ifPresent(news -> findings.add(finding("had read nothing", news, poll)));
+                            .filter(observation -> isLate(poll, reader, returned, observation))
+                            .ifPresent(observation -> findings.add(finding("had read nothing", observation, poll)));
                 }
                 return since;
             });
@@ -178,7 +180,7 @@ final class RealtimeLag implements Detector {
          * Whether the poll returned everything that was known when it began, for each partition that it returned
          * anything of.
          */
-        private boolean isThorough(Operation poll) {
+        private boolean isComplete(Operation poll) {
             return poll.polls().stream()
                     .flatMap(polled -> polled.entrySet().stream())
                     .filter(entry -> !entry.getValue().isEmpty())
@@ -187,9 +189,9 @@ final class RealtimeLag implements Detector {
                                     <= last(entry.getValue()).offset());
         }
 
-        private boolean isLate(Operation poll, Reader reader, Set<String> given, Noted news) {
-            long since = Math.max(news.by().time(), healed);
-            return given.isEmpty()
+        private boolean isLate(Operation poll, Reader reader, Set<String> returned, Observation observation) {
+            long since = Math.max(observation.event().time(), healed);
+            return returned.isEmpty()
                     ? poll.begin() - since > bound
                     : reader.firstAfter(since)
                             .filter(first -> poll.begin() - first > bound)
@@ -215,9 +217,10 @@ final class RealtimeLag implements Detector {
         }
     }
 
-    private static Finding finding(String position, Noted news, Operation poll) {
+    private static Finding finding(String position, Observation observation, Operation poll) {
         String what = "process " + poll.process() + " " + position + " and found nothing, "
-                + (poll.begin() - news.by().time()) + " after the record at " + news.offset() + " was known";
-        return Finding.of(REALTIME_LAG, news.key(), what, news.by(), poll.last());
+                + (poll.begin() - observation.event().time()) + " after the record at " + observation.offset()
+                + " was known";
+        return Finding.of(REALTIME_LAG, observation.key(), what, observation.event(), poll.last());
     }
 }

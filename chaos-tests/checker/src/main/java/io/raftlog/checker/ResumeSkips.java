@@ -17,13 +17,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * {@code resume-skip}: a group that resumes from its committed offset went past a record that still existed and that it
- * never got. Checks groups of one member whose commits name its position, and its {@code auto.offset.reset} in {@code
- * x.reset}. n log n.
+ * {@code resume-skip}: a group that resumes from its committed offset skipped a record that still existed. Checks
+ * groups of one member whose commits name its position, and its {@code auto.offset.reset} in {@code x.reset}. n log n.
  *
- * <p>The log start only grows, so the first {@code begin} after a commit shows what may have been deleted when the member
- * took that position. Those records may be skipped. With {@code latest} all records may be skipped, but only if the
- * group had no committed offset, or if that was below the log start. A commit that no {@code begin} follows is not
+ * <p>The log start only grows, so the first {@code begin} after a commit shows what may have been deleted when the
+ * member took that position. Those records may be skipped. With {@code latest} all records may be skipped, but only if
+ * the group had no committed offset, or if that was below the log start. A commit that no {@code begin} follows is not
  * checked.
  */
 final class ResumeSkips implements Detector {
@@ -36,11 +35,11 @@ final class ResumeSkips implements Detector {
         Map<GroupPartition, Set<Long>> delivered = delivered(facts, commits.keySet());
         Map<String, NavigableMap<Long, Long>> starts = starts(facts);
         var findings = new ArrayList<Finding>();
-        commits.forEach((place, ofPlace) -> facts.partition(place.key())
+        commits.forEach((place, groupCommits) -> facts.partition(place.key())
                 .ifPresent(partition -> findings.addAll(skips(
                         place,
                         partition,
-                        ofPlace,
+                        groupCommits,
                         delivered.getOrDefault(place, Set.of()),
                         starts.getOrDefault(place.key(), new TreeMap<>())))));
         return findings.stream();
@@ -70,7 +69,7 @@ final class ResumeSkips implements Detector {
                 }
             }
             if (!skipped.isEmpty()) {
-                String what = "went on to %d and never got %d records from %d on, although the log began at %d"
+                String what = "advanced to %d and never received %d records from %d on, although the log began at %d"
                         .formatted(commit.offset(), skipped.size(), skipped.get(0), start.getValue());
                 findings.add(Finding.of(RESUME_SKIP, place.toString(), what, operation.last()));
             }
@@ -97,16 +96,16 @@ final class ResumeSkips implements Detector {
         return delivered;
     }
 
-    /** By partition and by the time at which a {@code begin} began: the highest log start answered until then. */
+    /** By partition and by the time at which a {@code begin} began: the highest log start returned until then. */
     private static Map<String, NavigableMap<Long, Long>> starts(Facts facts) {
         Map<String, NavigableMap<Long, Long>> starts = new HashMap<>();
         Map<String, Long> highest = new HashMap<>();
         for (Operation begin : facts.operations("begin")) {
-            for (Map.Entry<String, OptionalLong> answer : begin.offsets().entrySet()) {
-                if (begin.isOk() && answer.getValue().isPresent()) {
+            for (Map.Entry<String, OptionalLong> response : begin.offsets().entrySet()) {
+                if (begin.isOk() && response.getValue().isPresent()) {
                     long start =
-                            highest.merge(answer.getKey(), answer.getValue().getAsLong(), Math::max);
-                    starts.computeIfAbsent(answer.getKey(), key -> new TreeMap<>())
+                            highest.merge(response.getKey(), response.getValue().getAsLong(), Math::max);
+                    starts.computeIfAbsent(response.getKey(), key -> new TreeMap<>())
                             .put(begin.begin(), start);
                 }
             }

@@ -76,7 +76,7 @@ final class SendOrder implements Detector {
             if (earlier != null && later.last() <= earlier.first()) {
                 findings.add(finding(INT_NONMONOTONIC_SEND, facts, earlier, later));
             }
-            highest.merge(later.write().key(), later, SendOrder::further);
+            highest.merge(later.write().key(), later, SendOrder::higher);
         }
         return findings.stream();
     }
@@ -90,7 +90,7 @@ final class SendOrder implements Detector {
                 if (earlier != null && later.last() < earlier.first()) {
                     findings.add(finding(NONMONOTONIC_SEND, facts, earlier, later));
                 }
-                highest.merge(later.write().key(), later, SendOrder::further);
+                highest.merge(later.write().key(), later, SendOrder::higher);
             }
         }
         return findings.stream();
@@ -110,7 +110,7 @@ final class SendOrder implements Detector {
         return placed;
     }
 
-    private static Placed further(Placed one, Placed other) {
+    private static Placed higher(Placed one, Placed other) {
         return other.first() > one.first() ? other : one;
     }
 

@@ -1,9 +1,17 @@
 package io.raftlog.checker;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.BiFunction;
 
 /**
  * The settings of the checker. All times are in the unit of the history.
@@ -34,6 +42,17 @@ public record Settings(
         OptionalLong lagBound,
         OptionalLong returnWithin,
         long stallBound) {
+    private static final List<String> NAMES = List.of(
+            "max_gap",
+            "group_check",
+            "gapless",
+            "log_start",
+            "known_errors",
+            "unavailable_errors",
+            "lag_bound",
+            "return_within",
+            "stall_bound");
+
     private static final long THIRTY_SECONDS_IN_NANOS = 30_000_000_000L;
 
     public static final Settings DEFAULT = new Settings(
@@ -60,7 +79,75 @@ public record Settings(
      * @throws IllegalArgumentException saying what is wrong with it
      */
     public static Settings parse(String json) {
-        return SettingsReader.read(json);
+        JsonNode fields = readObject(json);
+        JsonNode start = fields.path("log_start");
+        Map<String, Long> starts = new HashMap<>();
+        start.properties()
+                .forEach(each -> starts.put(each.getKey(), integer("log_start of " + each.getKey(), each.getValue())));
+        return new Settings(
+                optionalInteger(fields, "max_gap"),
+                field(fields, "group_check", Settings::string),
+                field(fields, "gapless", Settings::bool).orElse(DEFAULT.gapless),
+                start.isObject() ? 0 : optionalInteger(fields, "log_start").orElse(DEFAULT.logStart),
+                starts,
+                field(fields, "known_errors", Settings::strings).orElse(DEFAULT.knownErrors),
+                field(fields, "unavailable_errors", Settings::strings).orElse(DEFAULT.unavailableErrors),
+                optionalInteger(fields, "lag_bound"),
+                optionalInteger(fields, "return_within"),
+                optionalInteger(fields, "stall_bound").orElse(DEFAULT.stallBound));
+    }
+
+    private static JsonNode readObject(String json) {
+        JsonNode fields;
+        try {
+            fields = new ObjectMapper()
+                    .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                    .readTree(json);
+        } catch (JsonProcessingException e) {
+            throw new IllegalArgumentException("the settings are not valid JSON: " + e.getOriginalMessage(), e);
+        }
+        require(fields.isObject(), "the settings must be a JSON object");
+        fields.fieldNames()
+                .forEachRemaining(name -> require(
+                        NAMES.contains(name),
+                        "there is no setting \"" + name + "\"; there are " + String.join(", ", NAMES)));
+        return fields;
+    }
+
+    private static <T> Optional<T> field(JsonNode fields, String name, BiFunction<String, JsonNode, T> parser) {
+        return fields.hasNonNull(name) ? Optional.of(parser.apply(name, fields.get(name))) : Optional.empty();
+    }
+
+    private static OptionalLong optionalInteger(JsonNode fields, String name) {
+        return field(fields, name, Settings::integer).map(OptionalLong::of).orElse(OptionalLong.empty());
+    }
+
+    private static long integer(String name, JsonNode value) {
+        require(value.isIntegralNumber() && value.canConvertToLong(), name + " must be an integer");
+        return value.longValue();
+    }
+
+    private static boolean bool(String name, JsonNode value) {
+        require(value.isBoolean(), name + " must be true or false");
+        return value.booleanValue();
+    }
+
+    private static String string(String name, JsonNode value) {
+        require(value.isTextual(), name + " must be a string");
+        return value.textValue();
+    }
+
+    private static Set<String> strings(String name, JsonNode value) {
+        require(value.isArray(), name + " must be a list of strings");
+        Set<String> strings = new HashSet<>();
+        value.forEach(element -> strings.add(string("each element of " + name, element)));
+        return strings;
+    }
+
+    private static void require(boolean condition, String message) {
+        if (!condition) {
+            throw new IllegalArgumentException(message);
+        }
     }
 
     long logStart(String key) {

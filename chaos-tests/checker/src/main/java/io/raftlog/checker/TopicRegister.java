@@ -13,30 +13,30 @@ import java.util.Set;
 
 /**
  * Models a topic's name as a register that is empty or holds the id of the current topic, and searches an order of the
- * operations that explains all answers (the algorithm of Wing and Gong, with Lowe's memoization). {@code create} needs
+ * operations that explains all results (the algorithm of Wing and Gong, with Lowe's memoization). {@code create} needs
  * an empty register, {@code delete} a filled one, {@code describe} reads it. Operations with an unknown outcome may
  * happen at any time after they began, or never. Exponential in the worst case: it gives up after a fixed number of
- * states and says so.
+ * states.
  *
  * <p>Confined to one thread.
  */
 final class TopicRegister {
-    /** The most operations on one name that are searched. */
-    static final int LONGEST = 300;
+    /** Longer histories of one name are undecided. */
+    static final int MAX_OPERATIONS = 300;
 
-    /** The most states that are tried; this takes seconds, and some tens of megabytes. */
-    private static final int MOST_STATES = 300_000;
+    /** A search of this size takes seconds, and some tens of megabytes. */
+    private static final int MAX_STATES = 300_000;
 
-    enum Answer {
+    enum Result {
         LINEARIZABLE,
         NOT_LINEARIZABLE,
-        GAVE_UP
+        UNDECIDED
     }
 
     /**
      * An operation on the name.
      *
-     * @param id created, deleted or described; empty: unknown, or in a description that there is no topic
+     * @param id created, deleted or described; empty if it is unknown, or if a description found no topic
      */
     record Step(Operation operation, Optional<String> id) {
         boolean mustHappen() {
@@ -47,22 +47,22 @@ final class TopicRegister {
     /** The operations that are in order so far, and the content of the register after them. */
     private record State(BitSet done, Optional<String> id) {}
 
-    /** Stands for an id that no answer contained. */
-    private static final String UNTOLD = "(an unknown id)";
+    /** Stands for an id that no response contained. */
+    private static final String UNKNOWN_ID = "(an unknown id)";
 
     private final List<Step> steps;
-    private final List<String> adoptable;
-    private final Set<State> tried = new HashSet<>();
+    private final List<String> unclaimedIds;
+    private final Set<State> visited = new HashSet<>();
 
     TopicRegister(List<Step> steps) {
         this.steps = steps.stream()
                 .sorted(Comparator.comparingLong(step -> step.operation().begin()))
                 .toList();
-        this.adoptable = adoptable(steps);
+        this.unclaimedIds = unclaimedIds(steps);
     }
 
     /** Ids that were seen, but not returned by any creation: one with an unknown outcome may have created them. */
-    private static List<String> adoptable(List<Step> steps) {
+    private static List<String> unclaimedIds(List<Step> steps) {
         var seen = new LinkedHashSet<String>();
         steps.forEach(step -> step.id().ifPresent(seen::add));
         steps.stream()
@@ -71,19 +71,19 @@ final class TopicRegister {
         return List.copyOf(seen);
     }
 
-    Answer answer() {
-        if (steps.size() > LONGEST) {
-            return Answer.GAVE_UP;
+    Result check() {
+        if (steps.size() > MAX_OPERATIONS) {
+            return Result.UNDECIDED;
         }
         boolean found = search(new State(new BitSet(), Optional.empty()));
         if (found) {
-            return Answer.LINEARIZABLE;
+            return Result.LINEARIZABLE;
         }
-        return tried.size() >= MOST_STATES ? Answer.GAVE_UP : Answer.NOT_LINEARIZABLE;
+        return visited.size() >= MAX_STATES ? Result.UNDECIDED : Result.NOT_LINEARIZABLE;
     }
 
     private boolean search(State state) {
-        if (tried.size() >= MOST_STATES || !tried.add(state)) {
+        if (visited.size() >= MAX_STATES || !visited.add(state)) {
             return false;
         }
         long firstEnd = firstEnd(state.done());
@@ -135,8 +135,8 @@ final class TopicRegister {
             return List.of(step.id());
         }
         var ids = new ArrayList<Optional<String>>();
-        adoptable.forEach(seen -> ids.add(Optional.of(seen)));
-        ids.add(Optional.of(UNTOLD));
+        unclaimedIds.forEach(seen -> ids.add(Optional.of(seen)));
+        ids.add(Optional.of(UNKNOWN_ID));
         return ids;
     }
 }

@@ -14,29 +14,29 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * {@code metadata-nonlinearizable}: no order of the operations on a topic's name explains their answers. Failed
+ * {@code metadata-nonlinearizable}: no order of the operations on a topic's name explains their results. Failed
  * operations did not happen, and a description with an unknown outcome says nothing. If the search for a name gives up,
- * the verdict says so.
+ * the verdict is undecided.
  */
 final class TopicRegisters {
     /** The findings, and the names for which the search gave up. */
-    record Judgement(List<Finding> findings, List<String> undecided) {}
+    record Result(List<Finding> findings, List<String> undecided) {}
 
     private TopicRegisters() {}
 
-    static Judgement judge(Facts facts) {
+    static Result check(Facts facts) {
         var findings = new ArrayList<Finding>();
         var undecided = new ArrayList<String>();
         byName(facts).forEach((name, steps) -> {
-            switch (new TopicRegister(steps).answer()) {
+            switch (new TopicRegister(steps).check()) {
                 case LINEARIZABLE -> {}
                 case NOT_LINEARIZABLE -> findings.add(finding(name, steps));
-                case GAVE_UP ->
+                case UNDECIDED ->
                     undecided.add(METADATA_NONLINEARIZABLE.label() + ": gave up on topic " + name + " with "
                             + steps.size() + " operations");
             }
         });
-        return new Judgement(findings, undecided);
+        return new Result(findings, undecided);
     }
 
     private static Map<String, List<Step>> byName(Facts facts) {
@@ -50,14 +50,14 @@ final class TopicRegisters {
         return names;
     }
 
-    /** From the answer, else from the request; an id may also be in {@code x.id}. */
+    /** The topics of the response, else those of the request. An id may also be in {@code x.id}. */
     private static Map<String, Optional<String>> topics(Operation operation) {
         Map<String, Optional<String>> topics = new TreeMap<>();
-        if (operation.asked() instanceof EventPayload.Topics asked) {
-            topics.putAll(asked.ids());
+        if (operation.request() instanceof EventPayload.Topics request) {
+            topics.putAll(request.ids());
         }
-        if (operation.answered() instanceof EventPayload.Topics answered) {
-            topics.putAll(answered.ids());
+        if (operation.response() instanceof EventPayload.Topics response) {
+            topics.putAll(response.ids());
         }
         Optional<String> id = operation.text("id");
         if (id.isPresent()) {
@@ -67,13 +67,13 @@ final class TopicRegisters {
     }
 
     private static Finding finding(String name, List<Step> steps) {
-        String what = "no order of its " + steps.size() + " operations explains their answers";
+        String what = "no order of its " + steps.size() + " operations explains their results";
         return new Finding(
                 METADATA_NONLINEARIZABLE,
                 name,
                 what,
                 steps.stream()
-                        .limit(Verdict.EXAMPLES)
+                        .limit(Verdict.MAX_EXAMPLES)
                         .map(step -> step.operation().last())
                         .toList());
     }

@@ -104,13 +104,14 @@ final class TransactionCycles implements Detector {
             }
         }
         // Transactions are sorted by their start.
-        int over = 0;
+        int completed = 0;
         for (int n = 0; n < size; n++) {
-            while (over < ended.size() && transactions.get(ended.get(over)).precedes(transactions.get(n))) {
-                over++;
+            while (completed < ended.size()
+                    && transactions.get(ended.get(completed)).precedes(transactions.get(n))) {
+                completed++;
             }
-            if (over > 0) {
-                graph.edge(size + over - 1, n);
+            if (completed > 0) {
+                graph.edge(size + completed - 1, n);
             }
         }
         return graph;
@@ -124,11 +125,11 @@ final class TransactionCycles implements Detector {
             if (members.size() > 1 && members.stream().noneMatch(reported::contains)) {
                 reported.addAll(members);
                 List<Event> events = members.stream()
-                        .limit(Verdict.EXAMPLES)
+                        .limit(Verdict.MAX_EXAMPLES)
                         .map(n -> transactions.get(n).last())
                         .toList();
                 String names = events.stream().map(event -> "#" + event.index()).collect(Collectors.joining(", "));
-                String what = members.size() + " transactions have each seen what another of them wrote: " + names;
+                String what = members.size() + " transactions read each other's writes in a cycle: " + names;
                 findings.add(new Finding(anomaly, "transactions", what, events));
             }
         }

@@ -9,20 +9,19 @@ import java.util.List;
  *
  * @param cases the anomalies, root causes first
  * @param undecided what could not be checked, and why
- * @param unseen the number of acknowledged values that were never read: not an anomaly, but worth a look
+ * @param unseen the number of acknowledged values that were never read: not an anomaly, but a hint at poor coverage
  */
 public record Verdict(List<Case> cases, List<String> undecided, long unseen) {
-    /** The most examples of an anomaly in a verdict. */
-    public static final int EXAMPLES = 8;
+    /** The maximum number of examples per anomaly. */
+    public static final int MAX_EXAMPLES = 8;
 
-    /** An anomaly, the number of its occurrences, and the first {@link #EXAMPLES} of them. */
+    /** An anomaly, the number of its occurrences, and the first {@link #MAX_EXAMPLES} of them. */
     public record Case(Anomaly anomaly, long count, List<Finding> examples) {
         public Case {
             examples = List.copyOf(examples);
         }
     }
 
-    /** The three things a verdict can be. */
     public enum Outcome {
         VALID,
         INVALID,
@@ -34,7 +33,7 @@ public record Verdict(List<Case> cases, List<String> undecided, long unseen) {
         undecided = List.copyOf(undecided);
     }
 
-    /** Never valid if something is undecided. */
+    /** A history is never valid if something is undecided. */
     public Outcome outcome() {
         if (!cases.isEmpty()) {
             return Outcome.INVALID;

@@ -30,15 +30,16 @@ final class ZombieCommits implements Detector {
         List<Operation> commits = facts.operations("commit");
         return Stream.concat(
                 inversions(byGroup(joins), byGroup(commits), "had begun"),
-                inversions(byPartition(joins, "gen"), byPartition(commits, "memberEpoch"), "had been given it"));
+                inversions(
+                        byPartition(joins, "gen"), byPartition(commits, "memberEpoch"), "was assigned the partition"));
     }
 
     private static <K extends Comparable<K>> Stream<Finding> inversions(
             Map<K, List<Effect>> joins, Map<K, List<Effect>> commits, String since) {
         var findings = new ArrayList<Finding>();
-        commits.forEach((place, there) -> RealTimeSweep.inversions(
+        commits.forEach((place, placeCommits) -> RealTimeSweep.inversions(
                 joins.getOrDefault(place, List.of()),
-                there,
+                placeCommits,
                 (join, commit) -> findings.add(Finding.of(
                         ZOMBIE_COMMIT,
                         place.toString(),

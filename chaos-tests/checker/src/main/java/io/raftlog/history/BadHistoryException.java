@@ -13,12 +13,12 @@ public final class BadHistoryException extends RuntimeException {
         this.column = column;
     }
 
-    /** From 1. */
+    /** Counted from 1. */
     public long line() {
         return line;
     }
 
-    /** From 1, in characters. */
+    /** Counted from 1, in characters. */
     public long column() {
         return column;
     }

@@ -33,15 +33,15 @@ import org.jspecify.annotations.Nullable;
 public final class Details {
     public static final Details NONE = new Details(Map.of());
 
-    /** Names and values in turn, which is compact: there are few, and millions of events have some. */
+    /** Alternating names and values. An array is more compact than a map, and a history has millions of events. */
     private final @Nullable Object[] fields;
 
     Details(Map<String, @Nullable Object> byName) {
         fields = new @Nullable Object[2 * byName.size()];
-        int place = 0;
+        int index = 0;
         for (Map.Entry<String, @Nullable Object> field : byName.entrySet()) {
-            fields[place++] = field.getKey();
-            fields[place++] = field.getValue();
+            fields[index++] = field.getKey();
+            fields[index++] = field.getValue();
         }
     }
 
@@ -61,7 +61,7 @@ public final class Details {
     }
 
     public boolean has(String name) {
-        return place(name) >= 0;
+        return index(name) >= 0;
     }
 
     /** A string, or a number as text. */
@@ -89,14 +89,14 @@ public final class Details {
     }
 
     private @Nullable Object field(String name) {
-        int place = place(name);
-        return place < 0 ? null : fields[place + 1];
+        int index = index(name);
+        return index < 0 ? null : fields[index + 1];
     }
 
-    private int place(String name) {
-        for (int place = 0; place < fields.length; place += 2) {
-            if (name.equals(fields[place])) {
-                return place;
+    private int index(String name) {
+        for (int index = 0; index < fields.length; index += 2) {
+            if (name.equals(fields[index])) {
+                return index;
             }
         }
         return -1;
@@ -105,8 +105,8 @@ public final class Details {
     /** A new map that the caller may change. */
     Map<String, @Nullable Object> fields() {
         var byName = new LinkedHashMap<String, @Nullable Object>();
-        for (int place = 0; place < fields.length; place += 2) {
-            byName.put((String) Objects.requireNonNull(fields[place]), fields[place + 1]);
+        for (int index = 0; index < fields.length; index += 2) {
+            byName.put((String) Objects.requireNonNull(fields[index]), fields[index + 1]);
         }
         return byName;
     }

@@ -1,9 +1,15 @@
 package io.raftlog.history;
 
+import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,12 +22,14 @@ final class EventReader {
     private long nextIndex;
 
     private final JsonParser in;
-    private final EventPayloadReader payloads;
-    private final Interned<String> names = new Interned<>(10_000);
+    private final Interner<String> keys = new Interner<>(1_000_000);
+    /** Each value occurs several times: sent, acknowledged and read. */
+    private final Interner<Value> values = new Interner<>(10_000_000);
+
+    private final Interner<String> names = new Interner<>(10_000);
 
     EventReader(JsonParser in) {
         this.in = in;
-        this.payloads = new EventPayloadReader(in);
     }
 
     /** The event whose first token is the current one. */
@@ -40,9 +48,9 @@ final class EventReader {
 
     /** Like {@link #readShort}, with the time as the current token. */
     Event readShortRest() throws IOException {
-        long time = whole("t");
+        long time = integer("t");
         in.nextToken();
-        long process = whole("p");
+        long process = integer("p");
         in.nextToken();
         EventType type = type();
         in.nextToken();
@@ -50,7 +58,7 @@ final class EventReader {
         EventPayload payload = EventPayload.NOTHING;
         Details details = Details.NONE;
         if (in.nextToken() != JsonToken.END_ARRAY) {
-            payload = payloads.read(type, function);
+            payload = payload(type, function);
             if (in.nextToken() != JsonToken.END_ARRAY) {
                 details = details();
                 in.nextToken();
@@ -74,13 +82,12 @@ final class EventReader {
             String field = in.currentName();
             in.nextToken();
             switch (field) {
-                case "i" -> index = whole("i");
-                case "t" -> time = whole("t");
-                case "p" -> process = whole("p");
+                case "i" -> index = integer("i");
+                case "t" -> time = integer("t");
+                case "p" -> process = integer("p");
                 case "type" -> type = type();
                 case "f" -> function = function();
-                case "v" ->
-                    payload = payloads.read(present("type", type, "before v"), present("f", function, "before v"));
+                case "v" -> payload = payload(present("type", type, "before v"), present("f", function, "before v"));
                 case "x" -> details = details();
                 default -> throw bad("unknown field \"" + field + "\"; an event has i, t, p, type, f, v, x");
             }
@@ -106,13 +113,13 @@ final class EventReader {
         expect(JsonToken.VALUE_STRING, "a type: invoke, ok, fail, info or nemesis");
         String label = in.getText();
         return EventType.ofLabel(label)
-                .orElseThrow(() ->
-                        bad("unknown type \"" + shortened(label) + "\"; there are invoke, ok, fail, info and nemesis"));
+                .orElseThrow(() -> bad(
+                        "unknown type \"" + abbreviate(label) + "\"; there are invoke, ok, fail, info and nemesis"));
     }
 
     private String function() throws IOException {
         expect(JsonToken.VALUE_STRING, "f, as \"send\"");
-        return names.of(in.getText());
+        return names.intern(in.getText());
     }
 
     private Details details() throws IOException {
@@ -121,27 +128,239 @@ final class EventReader {
         }
         expect(JsonToken.START_OBJECT, "x, an object");
         Map<String, @Nullable Object> fields = PlainJson.readObject(in);
-        fields.replaceAll((name, field) -> field instanceof String text ? names.of(text) : field);
+        fields.replaceAll((name, field) -> field instanceof String text ? names.intern(text) : field);
         return fields.isEmpty() ? Details.NONE : new Details(fields);
     }
 
-    private long whole(String name) throws IOException {
-        expect(JsonToken.VALUE_NUMBER_INT, name + ", a whole number");
+    private long integer(String name) throws IOException {
+        expect(JsonToken.VALUE_NUMBER_INT, name + ", an integer");
         if (in.getNumberType() == JsonParser.NumberType.BIG_INTEGER) {
             throw bad(name + " is beyond 64 bits");
         }
         return in.getLongValue();
     }
 
+    /** The payload whose first token is the current one. */
+    private EventPayload payload(EventType type, String function) throws IOException {
+        if (in.currentToken() == JsonToken.VALUE_NULL) {
+            return EventPayload.NOTHING;
+        }
+        if (type == EventType.NEMESIS) {
+            return other();
+        }
+        return switch (function) {
+            case "send", "poll", "txn", "final", "dump" -> new EventPayload.Steps(steps());
+            case "commit", "committed", "begin", "end", "trim" -> new EventPayload.Offsets(offsets());
+            case "assign", "subscribe", "seek", "joined", "revoked" -> new EventPayload.Keys(keys());
+            case "create", "delete", "describe" -> new EventPayload.Topics(topics());
+            default -> other();
+        };
+    }
+
+    private EventPayload other() throws IOException {
+        Object json = PlainJson.read(in);
+        return json == null ? EventPayload.NOTHING : new EventPayload.Other(json);
+    }
+
+    private List<MicroOp> steps() throws IOException {
+        expect(JsonToken.START_ARRAY, "a list of micro-operations, as [[\"s\",key,value],[\"p\"]]");
+        var steps = new ArrayList<MicroOp>(1);
+        while (in.nextToken() != JsonToken.END_ARRAY) {
+            expect(JsonToken.START_ARRAY, "a micro-operation, as [\"s\",key,value] or [\"p\"]");
+            in.nextToken();
+            expect(JsonToken.VALUE_STRING, "\"s\" or \"p\"");
+            String kind = in.getText();
+            switch (kind) {
+                case "s" -> steps.add(write());
+                case "p" -> steps.add(poll());
+                default -> throw bad("unknown micro-operation \"" + abbreviate(kind) + "\": s or p");
+            }
+            expect(JsonToken.END_ARRAY, "the end of the micro-operation");
+        }
+        return steps;
+    }
+
+    private MicroOp write() throws IOException {
+        in.nextToken();
+        expect(JsonToken.VALUE_STRING, "the key of a send");
+        String key = key(in.getText());
+        MicroOp write;
+        if (in.nextToken() == JsonToken.START_ARRAY) {
+            in.nextToken();
+            if (in.currentToken() == JsonToken.VALUE_NULL) {
+                in.nextToken();
+                write = new MicroOp.Send(key, value());
+            } else {
+                long offset = offset();
+                in.nextToken();
+                write = new MicroOp.Sent(key, offset, value());
+            }
+            in.nextToken();
+            expect(JsonToken.END_ARRAY, "the end of [offset,value]");
+        } else {
+            write = new MicroOp.Send(key, value());
+        }
+        in.nextToken();
+        return write;
+    }
+
+    private MicroOp poll() throws IOException {
+        if (in.nextToken() == JsonToken.END_ARRAY) {
+            return new MicroOp.Poll();
+        }
+        var reads = new LinkedHashMap<String, List<Read>>();
+        if (in.currentToken() != JsonToken.VALUE_NULL) {
+            expect(JsonToken.START_OBJECT, "what was polled, as {key:[[offset,value],…]}");
+            while (in.nextToken() != JsonToken.END_OBJECT) {
+                String key = key(in.currentName());
+                in.nextToken();
+                if (reads.put(key, reads()) != null) {
+                    throw bad("the poll has \"" + abbreviate(key) + "\" twice");
+                }
+            }
+        }
+        in.nextToken();
+        return new MicroOp.Polled(reads);
+    }
+
+    private List<Read> reads() throws IOException {
+        if (in.currentToken() == JsonToken.VALUE_NULL) {
+            return List.of();
+        }
+        expect(JsonToken.START_ARRAY, "records, as [[offset,value],…]");
+        var reads = new ArrayList<Read>();
+        while (in.nextToken() != JsonToken.END_ARRAY) {
+            expect(JsonToken.START_ARRAY, "a record, as [offset,value]");
+            in.nextToken();
+            long offset = offset();
+            boolean unreadable = in.nextToken() == JsonToken.VALUE_NULL;
+            reads.add(new Read(offset, unreadable ? Value.UNREADABLE : value()));
+            in.nextToken();
+            expect(JsonToken.END_ARRAY, "the end of [offset,value]");
+        }
+        return reads;
+    }
+
+    private Map<String, OptionalLong> offsets() throws IOException {
+        var offsets = new LinkedHashMap<String, OptionalLong>();
+        if (in.currentToken() == JsonToken.START_ARRAY) {
+            // A request has only the keys.
+            keys().forEach(key -> offsets.put(key, OptionalLong.empty()));
+            return offsets;
+        }
+        expect(JsonToken.START_OBJECT, "offsets, as {key:offset,…}");
+        while (in.nextToken() != JsonToken.END_OBJECT) {
+            String key = key(in.currentName());
+            if (in.nextToken() == JsonToken.VALUE_NULL) {
+                offsets.put(key, OptionalLong.empty());
+            } else {
+                long offset = offset();
+                // Kafka's clients use -1 for none.
+                offsets.put(key, offset < 0 ? OptionalLong.empty() : OptionalLong.of(offset));
+            }
+        }
+        return offsets;
+    }
+
+    private List<String> keys() throws IOException {
+        if (in.currentToken() == JsonToken.START_OBJECT) {
+            // With start offsets, which are ignored.
+            return List.copyOf(offsets().keySet());
+        }
+        expect(JsonToken.START_ARRAY, "a list of keys, as [\"orders/0\"]");
+        var list = new ArrayList<String>();
+        while (in.nextToken() != JsonToken.END_ARRAY) {
+            expect(JsonToken.VALUE_STRING, "a key, as \"orders/0\"");
+            list.add(key(in.getText()));
+        }
+        return list;
+    }
+
+    private Map<String, Optional<String>> topics() throws IOException {
+        switch (in.currentToken()) {
+            case VALUE_STRING -> {
+                return Map.of(in.getText(), Optional.empty());
+            }
+            case START_ARRAY -> {
+                in.nextToken();
+                expect(JsonToken.VALUE_STRING, "the name of a topic");
+                String name = in.getText();
+                Optional<String> id = in.nextToken() == JsonToken.END_ARRAY ? Optional.empty() : id();
+                if (in.currentToken() != JsonToken.END_ARRAY) {
+                    in.nextToken();
+                }
+                expect(JsonToken.END_ARRAY, "the end of [name,id]");
+                return Map.of(name, id);
+            }
+            default -> {
+                expect(JsonToken.START_OBJECT, "a topic, as {name:id}, [name,id] or its name");
+                var topics = new LinkedHashMap<String, Optional<String>>();
+                while (in.nextToken() != JsonToken.END_OBJECT) {
+                    String name = in.currentName();
+                    in.nextToken();
+                    topics.put(name, id());
+                }
+                return topics;
+            }
+        }
+    }
+
+    private Optional<String> id() throws IOException {
+        return switch (in.currentToken()) {
+            case VALUE_NULL -> Optional.empty();
+            case VALUE_STRING, VALUE_NUMBER_INT -> Optional.of(in.getText());
+            default -> throw bad("expected the id of a topic, a string, an integer or null");
+        };
+    }
+
+    private Value value() throws IOException {
+        return values.intern(parsedValue());
+    }
+
+    private Value parsedValue() throws IOException {
+        return switch (in.currentToken()) {
+            case VALUE_STRING -> Value.of(in.getText());
+            case VALUE_NUMBER_INT ->
+                in.getNumberType() == JsonParser.NumberType.BIG_INTEGER
+                        ? Value.of(PlainJson.decimal(in))
+                        : Value.of(in.getLongValue());
+            case VALUE_NUMBER_FLOAT -> Value.of(PlainJson.decimal(in));
+            default -> throw bad("expected a value, a string or a number, not " + in.currentToken());
+        };
+    }
+
+    private long offset() throws IOException {
+        expect(JsonToken.VALUE_NUMBER_INT, "an offset, an integer");
+        if (in.getNumberType() == JsonParser.NumberType.BIG_INTEGER) {
+            throw bad("the offset is beyond 64 bits");
+        }
+        return in.getLongValue();
+    }
+
+    private String key(String text) {
+        return keys.intern(text);
+    }
+
     private void expect(JsonToken token, String what) {
-        EventPayloadReader.expect(in, token, what);
+        if (in.currentToken() != token) {
+            throw bad("expected " + what + ", found " + found(in.currentToken()));
+        }
+    }
+
+    private static String found(JsonToken token) {
+        return token == null ? "the end of the input" : token.toString();
+    }
+
+    static BadHistoryException bad(JsonParser in, String message) {
+        JsonLocation at = in.currentTokenLocation();
+        return new BadHistoryException(at.getLineNr(), at.getColumnNr(), message);
     }
 
     private BadHistoryException bad(String message) {
-        return EventPayloadReader.bad(in, message);
+        return bad(in, message);
     }
 
-    static String shortened(String text) {
+    private static String abbreviate(String text) {
         return text.length() <= 40 ? text : text.substring(0, 40) + "…";
     }
 }

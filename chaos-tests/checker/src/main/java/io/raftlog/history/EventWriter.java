@@ -2,6 +2,7 @@ package io.raftlog.history;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -16,7 +17,7 @@ import java.util.OptionalLong;
  * <p>Thread-safe.
  */
 public final class EventWriter {
-    private static final JsonFactory JSON = new JsonFactory();
+    private static final JsonFactory JSON = new ObjectMapper().getFactory();
 
     private EventWriter() {}
 
@@ -28,14 +29,14 @@ public final class EventWriter {
                 fields(event.process(), event.type(), event.function(), event.payload(), event.details()));
     }
 
-    /** Like the other method, from {@link #fields}, for callers that know number and time only later. */
+    /** The recorded form of {@link #fields}, for callers that learn index and time only after formatting them. */
     static String recorded(long index, long time, String fields) {
         return "{\"i\":" + index + ",\"t\":" + time + "," + fields.substring(1);
     }
 
     /** An event without number and time. */
     static String fields(long process, EventType type, String function, EventPayload payload, Details details) {
-        return written(out -> {
+        return toJson(out -> {
             out.writeStartObject();
             out.writeNumberField("p", process);
             out.writeStringField("type", type.label());
@@ -46,15 +47,15 @@ public final class EventWriter {
             }
             if (!details.isEmpty()) {
                 out.writeFieldName("x");
-                PlainJson.write(out, details.fields());
+                out.writeObject(details.fields());
             }
             out.writeEndObject();
         });
     }
 
     /** The short form: {@code [t,p,type,f,value,extra]}. Omits the number of the event. */
-    public static String shortened(Event event) {
-        return written(out -> {
+    public static String shortForm(Event event) {
+        return toJson(out -> {
             out.writeStartArray();
             out.writeNumber(event.time());
             out.writeNumber(event.process());
@@ -62,22 +63,22 @@ public final class EventWriter {
             out.writeString(event.function());
             write(out, event.payload());
             if (!event.details().isEmpty()) {
-                PlainJson.write(out, event.details().fields());
+                out.writeObject(event.details().fields());
             }
             out.writeEndArray();
         });
     }
 
-    private interface Writing {
-        void to(JsonGenerator out) throws IOException;
+    private interface Content {
+        void writeTo(JsonGenerator out) throws IOException;
     }
 
-    private static String written(Writing writing) {
+    private static String toJson(Content content) {
         StringWriter text = new StringWriter();
         try (JsonGenerator out = JSON.createGenerator(text)) {
-            writing.to(out);
+            content.writeTo(out);
         } catch (IOException e) {
-            throw new UncheckedIOException("memory does not fail to be written", e);
+            throw new UncheckedIOException(e);
         }
         return text.toString();
     }
@@ -101,7 +102,7 @@ public final class EventWriter {
             }
             out.writeEndObject();
         } else if (payload instanceof EventPayload.Keys keys) {
-            PlainJson.write(out, keys.keys());
+            out.writeObject(keys.keys());
         } else if (payload instanceof EventPayload.Topics topics) {
             out.writeStartObject();
             for (Map.Entry<String, Optional<String>> topic : topics.ids().entrySet()) {
@@ -109,7 +110,7 @@ public final class EventWriter {
             }
             out.writeEndObject();
         } else if (payload instanceof EventPayload.Other other) {
-            PlainJson.write(out, other.json());
+            out.writeObject(other.json());
         } else {
             out.writeNull();
         }
@@ -139,9 +140,9 @@ public final class EventWriter {
 
     private static void write(JsonGenerator out, Map<String, List<Read>> reads) throws IOException {
         out.writeStartObject();
-        for (Map.Entry<String, List<Read>> ofKey : reads.entrySet()) {
-            out.writeArrayFieldStart(ofKey.getKey());
-            for (Read read : ofKey.getValue()) {
+        for (Map.Entry<String, List<Read>> partition : reads.entrySet()) {
+            out.writeArrayFieldStart(partition.getKey());
+            for (Read read : partition.getValue()) {
                 out.writeStartArray();
                 out.writeNumber(read.offset());
                 write(out, read.value());

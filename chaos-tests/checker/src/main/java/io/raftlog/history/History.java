@@ -33,7 +33,7 @@ public final class History {
         return events;
     }
 
-    /** In the order in which they began. */
+    /** The operations, in the order in which they began. */
     public List<Operation> operations() {
         return operations;
     }
@@ -91,17 +91,17 @@ public final class History {
         }
 
         private void complete(Event event) {
-            Integer place = pending.get(event.process());
-            if (place == null) {
-                throw bad(event, "process " + event.process() + " has asked for nothing that this could end");
+            Integer index = pending.get(event.process());
+            if (index == null) {
+                throw bad(event, "process " + event.process() + " has no pending operation");
             }
-            Event invoke = operations.get(place).invoke();
+            Event invoke = operations.get(index).invoke();
             require(
                     invoke.function().equals(event.function()),
                     event,
                     "process " + event.process() + " waits for " + invoke.function() + " #" + invoke.index());
             require(event.time() >= invoke.time(), event, "it ends before it begins, at " + invoke.time());
-            operations.set(place, new Operation(invoke, event));
+            operations.set(index, new Operation(invoke, event));
             pending.remove(event.process());
         }
 
@@ -115,9 +115,9 @@ public final class History {
             return new History(allEvents, allOperations);
         }
 
-        private static void require(boolean holds, Event event, String otherwise) {
-            if (!holds) {
-                throw bad(event, otherwise);
+        private static void require(boolean condition, Event event, String message) {
+            if (!condition) {
+                throw bad(event, message);
             }
         }
 

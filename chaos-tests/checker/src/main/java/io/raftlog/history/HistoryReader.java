@@ -21,7 +21,7 @@ public final class HistoryReader {
     private static final JsonFactory JSON = JsonFactory.builder()
             // Names come from the input, and must not stay in a global table.
             .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
-            // A history is UTF-8. Detection takes some inputs for UTF-32, and its errors have no position.
+            // A history is UTF-8. Detection mistakes some inputs for UTF-32, and its errors have no position.
             .disable(JsonFactory.Feature.CHARSET_DETECTION)
             .streamReadConstraints(StreamReadConstraints.builder()
                     .maxNestingDepth(64)
@@ -44,8 +44,8 @@ public final class HistoryReader {
                 return read(json);
             } catch (JsonProcessingException e) {
                 // Some errors have no position.
-                boolean placed = e.getLocation() != null && e.getLocation().getLineNr() > 0;
-                JsonLocation at = placed ? e.getLocation() : json.currentLocation();
+                boolean hasLocation = e.getLocation() != null && e.getLocation().getLineNr() > 0;
+                JsonLocation at = hasLocation ? e.getLocation() : json.currentLocation();
                 throw new BadHistoryException(at.getLineNr(), at.getColumnNr(), e.getOriginalMessage());
             }
         }
@@ -76,7 +76,7 @@ public final class HistoryReader {
             json.nextToken();
         }
         if (json.nextToken() != null) {
-            throw EventPayloadReader.bad(json, "there is something behind the array of events");
+            throw EventReader.bad(json, "unexpected content after the array of events");
         }
     }
 
@@ -84,7 +84,7 @@ public final class HistoryReader {
         try {
             history.add(event);
         } catch (IllegalArgumentException e) {
-            throw EventPayloadReader.bad(json, String.valueOf(e.getMessage()));
+            throw EventReader.bad(json, String.valueOf(e.getMessage()));
         }
     }
 }

@@ -45,27 +45,29 @@ public final class HistoryRecorder implements Closeable {
         return new HistoryRecorder(file, clock);
     }
 
-    /** Process {@code p} is about to begin this operation. */
-    public long invoke(long p, String function, EventPayload payload, Details details) {
-        return record(p, EventType.INVOKE, function, payload, details);
+    /** The process is about to begin this operation. */
+    public long invoke(long process, String function, EventPayload payload, Details details) {
+        return record(process, EventType.INVOKE, function, payload, details);
     }
 
     /** The operation happened. */
-    public long ok(long p, String function, EventPayload payload, Details details) {
-        return record(p, EventType.OK, function, payload, details);
+    public long ok(long process, String function, EventPayload payload, Details details) {
+        return record(process, EventType.OK, function, payload, details);
     }
 
     /**
      * The operation certainly did not happen, and never will. For timeouts, lost connections and server errors, use
      * {@link #info}.
      */
-    public long fail(long p, String function, EventPayload payload, Details details) {
-        return record(p, EventType.FAIL, function, payload, details);
+    public long fail(long process, String function, EventPayload payload, Details details) {
+        return record(process, EventType.FAIL, function, payload, details);
     }
 
-    /** The outcome is unknown. The process is over: continue with a new process number and a new client. */
-    public long info(long p, String function, EventPayload payload, Details details) {
-        return record(p, EventType.INFO, function, payload, details);
+    /**
+     * The outcome is unknown. The process must not be used again: continue with a new process number and a new client.
+     */
+    public long info(long process, String function, EventPayload payload, Details details) {
+        return record(process, EventType.INFO, function, payload, details);
     }
 
     /** A fault was injected or healed, or something was observed about the cluster. */
@@ -78,8 +80,8 @@ public final class HistoryRecorder implements Closeable {
      *
      * @throws UncheckedIOException if writing fails, and at every later call, because a history must not have gaps
      */
-    public long record(long p, EventType type, String function, EventPayload payload, Details details) {
-        String fields = EventWriter.fields(p, type, function, payload, details);
+    public long record(long process, EventType type, String function, EventPayload payload, Details details) {
+        String fields = EventWriter.fields(process, type, function, payload, details);
         synchronized (this) {
             if (failure != null) {
                 throw new UncheckedIOException("recording to " + file + " has failed before", failure);

@@ -27,7 +27,7 @@ public sealed interface MicroOp {
         }
     }
 
-    /** A send that was answered with this offset. */
+    /** A send that was acknowledged at this offset. */
     record Sent(String key, long offset, Value value) implements Write {
         public Sent {
             Objects.requireNonNull(key);

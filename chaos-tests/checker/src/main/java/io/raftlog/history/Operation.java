@@ -45,7 +45,7 @@ public record Operation(Event invoke, @Nullable Event completion) {
         return invoke.time();
     }
 
-    /** The latest time at which it took effect; never for an unknown outcome. */
+    /** The latest time at which it can have taken effect; {@link Long#MAX_VALUE} for an unknown outcome. */
     public long end() {
         return completion == null || completion.type() == EventType.INFO ? Long.MAX_VALUE : completion.time();
     }
@@ -55,41 +55,41 @@ public record Operation(Event invoke, @Nullable Event completion) {
         return completion == null ? invoke : completion;
     }
 
-    /** Whether it was over when {@code other} began; otherwise the two are concurrent. */
+    /** Whether it completed before {@code other} began; otherwise the two are concurrent. */
     public boolean precedes(Operation other) {
         return end() < other.begin();
     }
 
-    /** The payload of the request; {@link #answered()} may contain more. */
-    public EventPayload asked() {
+    /** The payload of the request; {@link #response()} may contain more. */
+    public EventPayload request() {
         return invoke.payload();
     }
 
-    /** The payload of the answer, with any outcome. */
-    public EventPayload answered() {
+    /** The payload of the completion, with any outcome. */
+    public EventPayload response() {
         return completion == null ? EventPayload.NOTHING : completion.payload();
     }
 
-    /** The records that it sends, in order, with the offsets that were answered. */
+    /** The records that it sends, in order, with the offsets of the response. */
     public List<MicroOp.Write> writes() {
-        List<MicroOp.Write> asked = writes(asked());
-        List<MicroOp.Write> answered = writes(answered());
-        if (answered.size() >= asked.size()) {
-            return answered;
+        List<MicroOp.Write> request = writes(request());
+        List<MicroOp.Write> response = writes(response());
+        if (response.size() >= request.size()) {
+            return response;
         }
-        // Sends that the answer omits may have happened, too.
-        Map<MicroOp.Send, MicroOp.Write> answers = new HashMap<>();
-        answered.forEach(write -> answers.put(new MicroOp.Send(write.key(), write.value()), write));
-        return asked.stream()
-                .map(write -> answers.getOrDefault(new MicroOp.Send(write.key(), write.value()), write))
+        // Sends that the response omits may have happened, too.
+        Map<MicroOp.Send, MicroOp.Write> responses = new HashMap<>();
+        response.forEach(write -> responses.put(new MicroOp.Send(write.key(), write.value()), write));
+        return request.stream()
+                .map(write -> responses.getOrDefault(new MicroOp.Send(write.key(), write.value()), write))
                 .toList();
     }
 
     /** The records of its polls, one map per poll, with any outcome. */
     public List<Map<String, List<Read>>> polls() {
         var polls = new ArrayList<Map<String, List<Read>>>();
-        if (answered() instanceof EventPayload.Steps answer) {
-            for (MicroOp step : answer.steps()) {
+        if (response() instanceof EventPayload.Steps response) {
+            for (MicroOp step : response.steps()) {
                 if (step instanceof MicroOp.Polled polled) {
                     polls.add(polled.reads());
                 }
@@ -98,20 +98,20 @@ public record Operation(Event invoke, @Nullable Event completion) {
         return polls;
     }
 
-    /** The offsets of the answer, else those of the request. */
+    /** The offsets of the response, else those of the request. */
     public Map<String, OptionalLong> offsets() {
-        if (answered() instanceof EventPayload.Offsets answer) {
-            return answer.offsets();
+        if (response() instanceof EventPayload.Offsets response) {
+            return response.offsets();
         }
-        return asked() instanceof EventPayload.Offsets offsets ? offsets.offsets() : Map.of();
+        return request() instanceof EventPayload.Offsets offsets ? offsets.offsets() : Map.of();
     }
 
-    /** The keys of the answer, else those of the request. */
+    /** The keys of the response, else those of the request. */
     public List<String> keys() {
-        if (answered() instanceof EventPayload.Keys answer) {
-            return answer.keys();
+        if (response() instanceof EventPayload.Keys response) {
+            return response.keys();
         }
-        return asked() instanceof EventPayload.Keys keys ? keys.keys() : List.of();
+        return request() instanceof EventPayload.Keys keys ? keys.keys() : List.of();
     }
 
     /** A detail as text, from the completion if it has it, else from the invocation. */
@@ -127,7 +127,7 @@ public record Operation(Event invoke, @Nullable Event completion) {
         return source(name).flag(name).orElse(false);
     }
 
-    /** The event's details that contain this one. */
+    /** The details of the completion if they have this name, else those of the invocation. */
     public Details source(String name) {
         return completion != null && completion.details().has(name) ? completion.details() : invoke.details();
     }

@@ -1,6 +1,5 @@
 package io.raftlog.history;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
@@ -76,7 +75,7 @@ final class PlainJson {
         try {
             return in.getDecimalValue().stripTrailingZeros();
         } catch (ArithmeticException | NumberFormatException e) {
-            throw EventPayloadReader.bad(in, "the exponent of the number is too large");
+            throw EventReader.bad(in, "the exponent of the number is too large");
         }
     }
 
@@ -86,34 +85,5 @@ final class PlainJson {
             array.add(read(in));
         }
         return Collections.unmodifiableList(array);
-    }
-
-    static void write(JsonGenerator out, @Nullable Object json) throws IOException {
-        if (json instanceof Map<?, ?> map) {
-            out.writeStartObject();
-            for (Map.Entry<?, ?> field : map.entrySet()) {
-                out.writeFieldName((String) field.getKey());
-                write(out, field.getValue());
-            }
-            out.writeEndObject();
-        } else if (json instanceof List<?> list) {
-            out.writeStartArray();
-            for (Object element : list) {
-                write(out, element);
-            }
-            out.writeEndArray();
-        } else if (json == null) {
-            out.writeNull();
-        } else if (json instanceof String text) {
-            out.writeString(text);
-        } else if (json instanceof Long number) {
-            out.writeNumber(number);
-        } else if (json instanceof Boolean flag) {
-            out.writeBoolean(flag);
-        } else if (json instanceof BigDecimal number) {
-            out.writeNumber(number);
-        } else {
-            out.writeNumber((BigInteger) json);
-        }
     }
 }

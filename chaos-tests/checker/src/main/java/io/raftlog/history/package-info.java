@@ -10,7 +10,7 @@
  *   recorded form, one event per line    {"i":19,"t":8125000000,"p":3,"type":"ok","f":"send","v":…,"x":{"node":"n2"}}
  *   short form, an event is an array     [8125000000, 3, "ok", "send", …, {"node":"n2"}]
  *
- *   f                                    v, request → answer
+ *   f                                    v, request → response
  *   send, poll, txn, final, dump         micro-operations  ["s",key,value] → ["s",key,[offset or null,value]]
  *                                                          ["p"] → ["p",{key:[[offset,value],…],…}]
  *   commit, committed, begin, end        {key:offset,…}; null if there is none

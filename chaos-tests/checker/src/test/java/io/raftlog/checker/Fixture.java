@@ -12,11 +12,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** A history, and what is to be found in it: exactly that. */
+/** A history, and exactly the anomalies that the checker must find in it. */
 record Fixture(String name, Set<String> expected, Settings settings, History history) {
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** Those of the specification, then those for what these leave out. */
+    /** The basic fixtures, then the corner cases. */
     static Stream<Fixture> all() {
         return Stream.of("fixtures.jsonl", "more-fixtures.jsonl").flatMap(Fixture::in);
     }
@@ -44,7 +44,7 @@ record Fixture(String name, Set<String> expected, Settings settings, History his
         }
     }
 
-    /** The names of what a verdict has. */
+    /** The labels of the anomalies in a verdict. */
     static Set<String> names(Verdict verdict) {
         Set<String> names = new TreeSet<>();
         verdict.anomalies().forEach(anomaly -> names.add(anomaly.label()));

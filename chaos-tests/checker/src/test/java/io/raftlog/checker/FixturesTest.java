@@ -3,19 +3,21 @@ package io.raftlog.checker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.history.Histories;
-import java.util.stream.Stream;
+import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class FixturesTest {
-    static Stream<Fixture> fixtures() {
-        return Fixture.all();
+    private static final List<Fixture> FIXTURES = Fixture.all().toList();
+
+    static List<Fixture> fixtures() {
+        return FIXTURES;
     }
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("fixtures")
-    void aFixtureHasExactlyTheAnomaliesThatItIsThereFor(Fixture fixture) {
+    void aFixtureHasExactlyItsExpectedAnomalies(Fixture fixture) {
         Verdict verdict = Checker.check(fixture.history(), fixture.settings());
 
         assertThat(Fixture.names(verdict)).as("%s", verdict.cases()).isEqualTo(fixture.expected());
@@ -36,15 +38,10 @@ class FixturesTest {
                 .isEqualTo(Checker.check(fixture.history(), fixture.settings()));
     }
 
-    /** A detector that falls silent must not go unnoticed. */
+    /** With the first test, this fails the build if a detector stops finding its anomaly. */
     @ParameterizedTest
     @EnumSource
-    void aCheckerThatIsBlindToAnAnomalyGetsAFixtureWrong(Anomaly anomaly) {
-        Checker blind = Checker.blindTo(anomaly);
-
-        assertThat(Fixture.all()).anySatisfy(fixture -> {
-            Verdict verdict = blind.judge(fixture.history(), fixture.settings());
-            assertThat(Fixture.names(verdict)).isNotEqualTo(fixture.expected());
-        });
+    void everyAnomalyIsExpectedByAFixture(Anomaly anomaly) {
+        assertThat(FIXTURES).anyMatch(fixture -> fixture.expected().contains(anomaly.label()));
     }
 }

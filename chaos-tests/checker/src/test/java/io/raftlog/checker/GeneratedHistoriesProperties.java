@@ -22,7 +22,7 @@ import net.jqwik.api.Assume;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Whatever a correct log does is valid; one thing done wrong in it is named. */
+/** Every history of a correct log is valid, and a single corruption is reported as the right anomaly. */
 class GeneratedHistoriesProperties {
     @Property(tries = 300)
     void aCorrectLogIsValid(@ForAll long seed) {
@@ -31,9 +31,9 @@ class GeneratedHistoriesProperties {
         assertThat(Checker.check(history, Settings.DEFAULT).cases()).isEmpty();
     }
 
-    /** A way to do something wrong in a correct history, and what a checker must call it. */
+    /** A corruption of a correct history, and the anomaly that the checker must report. */
     private enum Corruption {
-        ACKNOWLEDGED_RECORD_GONE_AT_THE_END(Anomaly.LOST_ACKED) {
+        LAST_ACKNOWLEDGED_RECORD_LOST(Anomaly.LOST_ACKED) {
             @Override
             History apply(History history, Random random) {
                 return inFinal(
@@ -43,7 +43,7 @@ class GeneratedHistoriesProperties {
                         last -> isAcknowledged(history, last));
             }
         },
-        RECORD_GONE_IN_THE_MIDDLE(Anomaly.OFFSET_GAP) {
+        MIDDLE_RECORD_LOST(Anomaly.OFFSET_GAP) {
             @Override
             History apply(History history, Random random) {
                 return inFinal(
@@ -57,7 +57,7 @@ class GeneratedHistoriesProperties {
                         last -> true);
             }
         },
-        RECORD_TWICE(Anomaly.DUPLICATE) {
+        RECORD_DUPLICATED(Anomaly.DUPLICATE) {
             @Override
             History apply(History history, Random random) {
                 return inFinal(
@@ -80,8 +80,8 @@ class GeneratedHistoriesProperties {
                         random,
                         reads -> {
                             var other = new ArrayList<>(reads);
-                            int place = reads.size() / 2;
-                            other.set(place, new Read(reads.get(place).offset(), Value.of("rotten")));
+                            int index = reads.size() / 2;
+                            other.set(index, new Read(reads.get(index).offset(), Value.of("rotten")));
                             return other;
                         },
                         last -> true);
@@ -97,7 +97,7 @@ class GeneratedHistoriesProperties {
                 });
             }
         },
-        FAILURE_THAT_WAS_NONE(Anomaly.ABORTED_READ) {
+        SUCCESS_REPORTED_AS_FAILURE(Anomaly.ABORTED_READ) {
             @Override
             History apply(History history, Random random) {
                 return replaceOne(
@@ -114,7 +114,7 @@ class GeneratedHistoriesProperties {
                                 event.details()));
             }
         },
-        END_BEFORE_WHAT_WAS_ACKNOWLEDGED(Anomaly.STALE_END_OFFSET) {
+        STALE_END(Anomaly.STALE_END_OFFSET) {
             @Override
             History apply(History history, Random random) {
                 return replaceOne(
@@ -122,7 +122,7 @@ class GeneratedHistoriesProperties {
                         random,
                         event -> event.function().equals("end")
                                 && event.type() == EventType.OK
-                                && isBehindAnAcknowledgement(history, event),
+                                && followsAnAcknowledgement(history, event),
                         event -> with(event, EventPayload.offset(keyOf(event), 0)));
             }
         },
@@ -140,7 +140,7 @@ class GeneratedHistoriesProperties {
                         event -> with(event, new EventPayload.Offsets(Map.of())));
             }
         },
-        ERROR_OF_NO_KNOWN_KIND(Anomaly.UNCLASSIFIED_ERROR) {
+        UNKNOWN_ERROR(Anomaly.UNCLASSIFIED_ERROR) {
             @Override
             History apply(History history, Random random) {
                 return replaceOne(
@@ -164,7 +164,7 @@ class GeneratedHistoriesProperties {
             this.anomaly = anomaly;
         }
 
-        /** The same history if there is nothing in it to corrupt that way. */
+        /** Returns the history unchanged if this corruption does not apply to it. */
         abstract History apply(History history, Random random);
 
         private static boolean isAcknowledgement(Event event) {
@@ -178,7 +178,7 @@ class GeneratedHistoriesProperties {
                                     .anyMatch(write -> write.value().equals(read.value())));
         }
 
-        private static boolean isBehindAnAcknowledgement(History history, Event end) {
+        private static boolean followsAnAcknowledgement(History history, Event end) {
             return history.operations().stream()
                     .anyMatch(send -> send.is("send")
                             && send.isOk()
@@ -251,7 +251,7 @@ class GeneratedHistoriesProperties {
     }
 
     @Property(tries = 600)
-    void oneThingDoneWrongIsNamed(@ForAll long seed, @ForAll Corruption corruption) {
+    void aSingleCorruptionIsReported(@ForAll long seed, @ForAll Corruption corruption) {
         History history = correct(seed);
         History corrupted = corruption.apply(history, new Random(seed));
         Assume.that(!corrupted.equals(history));

@@ -18,15 +18,15 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.statistics.Statistics;
 
-/** The sweep against what linearizability is: an order of all operations that keeps real time, and that explains them. */
+/** Compares the sweep with the definition of linearizability: a search over all orders that respect real time. */
 class RealTimeSweepProperties {
-    /** An append at an offset, or an answer that the end is there; of unknown outcome if it has no end. */
-    private record Asked(boolean append, long offset, long begin, long length, boolean returned) {
+    /** An append at an offset, or a query that returns it as the end offset. */
+    private record Call(boolean append, long offset, long begin, long length, boolean returned) {
         Effect effect(int number) {
             String function = append ? "send" : "end";
             Event invoke = event(2L * number, begin, EventType.INVOKE, function);
             Event ok = event(2L * number + 1, begin + length, EventType.OK, function);
-            // A query for the end without an answer says nothing.
+            // A query without a response constrains nothing, so every query returns.
             boolean ends = returned || !append;
             return new Effect(new Operation(invoke, ends ? ok : null), append ? 2 * offset + 1 : 2 * offset);
         }
@@ -37,10 +37,10 @@ class RealTimeSweepProperties {
     }
 
     @Property(tries = 3000)
-    void itFindsAnInversionIfAndOnlyIfNoOrderExplainsTheAnswers(@ForAll("operations") List<Asked> asked) {
+    void anInversionIsFoundIfAndOnlyIfTheHistoryIsNotLinearizable(@ForAll("operations") List<Call> calls) {
         var effects = new ArrayList<Effect>();
-        for (Asked one : asked) {
-            effects.add(one.effect(effects.size()));
+        for (Call call : calls) {
+            effects.add(call.effect(effects.size()));
         }
         var inversions = new ArrayList<Effect>();
 
@@ -52,8 +52,8 @@ class RealTimeSweepProperties {
     }
 
     /**
-     * Tries every order. An append goes to its offset: all appends at lower ones come before it, none at a higher. An end
-     * offset is above the appends before it and not above one that follows.
+     * Tries every order. An append goes to its offset: all appends at lower ones come before it, none at a higher. An
+     * end offset is above the appends before it and not above one that follows.
      */
     private static boolean isLinearizable(List<Effect> left, List<Effect> ordered) {
         if (left.isEmpty()) {
@@ -83,22 +83,22 @@ class RealTimeSweepProperties {
         boolean earlierAppends = before.operation().is("send");
         boolean laterAppends = after.operation().is("send");
         if (earlierAppends) {
-            // Behind an append the log ends above its offset, and the next append goes further on.
+            // After an append, end offsets and later appends are above its offset.
             return laterAppends ? later > earlier || before.position() == after.position() : later > earlier;
         }
-        // Once the end is known, appends go there or further, and it does not come back.
+        // After a query, neither appends nor end offsets are below its result.
         return later >= earlier;
     }
 
     @Provide
-    Arbitrary<List<Asked>> operations() {
-        Arbitrary<Asked> one = Combinators.combine(
+    Arbitrary<List<Call>> operations() {
+        Arbitrary<Call> call = Combinators.combine(
                         Arbitraries.of(true, true, false),
                         Arbitraries.longs().between(0, 4),
                         Arbitraries.longs().between(0, 9),
                         Arbitraries.longs().between(0, 5),
                         Arbitraries.of(true, true, true, false))
-                .as(Asked::new);
-        return one.list().ofMinSize(1).ofMaxSize(6);
+                .as(Call::new);
+        return call.list().ofMinSize(1).ofMaxSize(6);
     }
 }

@@ -16,9 +16,9 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * A correct log, and clients that use it at random: sends that succeed, fail, or are never heard of and happen or do
- * not, polls, questions for the end, a group that commits. Each effect takes place at one moment between invocation and
- * completion. Ends with a final scan.
+ * A correct log, and clients that use it at random: sends that succeed, fail or have an unknown outcome, polls, queries
+ * for the end offset, and commits of a group. Each effect takes place at one moment between invocation and completion.
+ * Ends with a final scan.
  */
 final class SimulatedLog {
     private static final String GROUP = "G";
@@ -31,8 +31,8 @@ final class SimulatedLog {
     private long time;
     private long nextValue;
     private long nextProcess;
-    /** What the group's members have asked to be committed, ever more; and what is. */
-    private int asked;
+    /** The highest offset that a member has tried to commit. */
+    private int requestedOffset;
 
     private long committed;
 
@@ -48,7 +48,7 @@ final class SimulatedLog {
         }
     }
 
-    /** Of about this many operations. */
+    /** A history of about this many operations. */
     static History history(Random random, int partitions, int processes, int operations) {
         SimulatedLog simulated = new SimulatedLog(random, partitions, processes);
         while (simulated.events.size() < 2 * operations) {
@@ -60,7 +60,7 @@ final class SimulatedLog {
     }
 
     private void event(long process, EventType type, String function, EventPayload payload, Details details) {
-        // Now and then two things happen at once.
+        // Some events have the same time.
         time += random.nextInt(3);
         events.add(new Event(events.size(), time, process, type, function, payload, details));
     }
@@ -77,10 +77,10 @@ final class SimulatedLog {
         event(nextProcess, EventType.OK, "final", EventPayload.of(new MicroOp.Polled(reads)), Details.NONE);
     }
 
-    private List<Read> reads(String key, int from, int most) {
+    private List<Read> reads(String key, int from, int maxRecords) {
         var reads = new ArrayList<Read>();
         List<Value> values = log(key);
-        for (int offset = from; offset < values.size() && reads.size() < most; offset++) {
+        for (int offset = from; offset < values.size() && reads.size() < maxRecords; offset++) {
             reads.add(new Read(offset, values.get(offset)));
         }
         return reads;
@@ -94,16 +94,16 @@ final class SimulatedLog {
         private String function = "";
         private String key = "";
         private Value value = Value.of(0);
-        private EventType end = EventType.OK;
-        private EventPayload answer = EventPayload.NOTHING;
+        private EventType outcome = EventType.OK;
+        private EventPayload response = EventPayload.NOTHING;
         private Details details = Details.NONE;
 
-        /** Asks, lets it happen, or hears of it. */
+        /** Advances the current operation: invocation, effect, completion. */
         void step() {
             switch (phase) {
-                case 0 -> ask();
-                case 1 -> happen();
-                default -> hear();
+                case 0 -> invoke();
+                case 1 -> takeEffect();
+                default -> complete();
             }
             phase = (phase + 1) % 3;
         }
@@ -114,74 +114,74 @@ final class SimulatedLog {
             }
         }
 
-        private void ask() {
+        private void invoke() {
             key = keys.get(random.nextInt(keys.size()));
-            end = EventType.OK;
+            outcome = EventType.OK;
             details = Details.NONE;
-            EventPayload question;
+            EventPayload request;
             switch (random.nextInt(8)) {
                 case 0, 1, 2, 3 -> {
                     function = "send";
                     value = Value.of(nextValue++);
-                    int fate = random.nextInt(10);
-                    end = fate == 0 ? EventType.FAIL : fate == 1 ? EventType.INFO : EventType.OK;
-                    question = EventPayload.of(new MicroOp.Send(key, value));
-                    answer = question;
+                    int draw = random.nextInt(10);
+                    outcome = draw == 0 ? EventType.FAIL : draw == 1 ? EventType.INFO : EventType.OK;
+                    request = EventPayload.of(new MicroOp.Send(key, value));
+                    response = request;
                 }
                 case 4, 5 -> {
                     function = "poll";
-                    end = random.nextInt(10) == 0 ? EventType.INFO : EventType.OK;
-                    question = EventPayload.of(new MicroOp.Poll());
+                    outcome = random.nextInt(10) == 0 ? EventType.INFO : EventType.OK;
+                    request = EventPayload.of(new MicroOp.Poll());
                 }
                 case 6 -> {
                     function = "end";
-                    question = new EventPayload.Offsets(Map.of(key, OptionalLong.empty()));
+                    request = new EventPayload.Offsets(Map.of(key, OptionalLong.empty()));
                 }
                 default -> {
                     key = keys.get(0);
                     function = random.nextBoolean() ? "commit" : "committed";
                     details = Details.of("g", GROUP).with("gen", 1);
-                    asked += function.equals("commit") ? 1 : 0;
-                    value = Value.of(asked);
-                    question = EventPayload.offset(key, asked);
+                    requestedOffset += function.equals("commit") ? 1 : 0;
+                    value = Value.of(requestedOffset);
+                    request = EventPayload.offset(key, requestedOffset);
                 }
             }
-            event(process, EventType.INVOKE, function, question, details);
+            event(process, EventType.INVOKE, function, request, details);
         }
 
-        private void happen() {
+        private void takeEffect() {
             switch (function) {
                 case "send" -> {
-                    boolean happens = end == EventType.OK || (end == EventType.INFO && random.nextBoolean());
+                    boolean happens = outcome == EventType.OK || (outcome == EventType.INFO && random.nextBoolean());
                     if (happens) {
                         log(key).add(value);
                     }
-                    if (end == EventType.OK) {
-                        answer = EventPayload.of(new MicroOp.Sent(key, log(key).size() - 1L, value));
+                    if (outcome == EventType.OK) {
+                        response = EventPayload.of(new MicroOp.Sent(key, log(key).size() - 1L, value));
                     }
                 }
                 case "poll" -> {
                     int from = positions.getOrDefault(key, 0);
                     List<Read> reads = reads(key, from, 1 + random.nextInt(5));
-                    answer = EventPayload.of(new MicroOp.Polled(Map.of(key, reads)));
-                    if (end == EventType.OK) {
+                    response = EventPayload.of(new MicroOp.Polled(Map.of(key, reads)));
+                    if (outcome == EventType.OK) {
                         positions.put(key, from + reads.size());
                     }
                 }
-                case "end" -> answer = EventPayload.offset(key, log(key).size());
+                case "end" -> response = EventPayload.offset(key, log(key).size());
                 case "commit" -> {
                     committed = Math.max(committed, ((Value.Whole) value).number());
-                    answer = EventPayload.offset(key, ((Value.Whole) value).number());
+                    response = EventPayload.offset(key, ((Value.Whole) value).number());
                 }
                 default ->
-                    answer = new EventPayload.Offsets(
+                    response = new EventPayload.Offsets(
                             Map.of(key, committed == 0 ? OptionalLong.empty() : OptionalLong.of(committed)));
             }
         }
 
-        private void hear() {
-            event(process, end, function, answer, details);
-            if (end == EventType.INFO) {
+        private void complete() {
+            event(process, outcome, function, response, details);
+            if (outcome == EventType.INFO) {
                 process = nextProcess++;
                 positions = new TreeMap<>();
             }

@@ -1,4 +1,4 @@
-/** The checker, on histories of which the verdict is known. */
+/** Tests of the checker on histories with a known verdict. */
 @NullMarked
 package io.raftlog.checker;
 

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.stream.Collectors;
 
-/** Histories from text and back. */
+/** Converts histories from and to text. */
 public final class Histories {
     private Histories() {}
 
@@ -19,7 +19,7 @@ public final class Histories {
         try {
             return HistoryReader.read(new ByteArrayInputStream(bytes));
         } catch (IOException e) {
-            throw new UncheckedIOException("memory can be read", e);
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -28,8 +28,8 @@ public final class Histories {
         return history.events().stream().map(EventWriter::recorded).collect(Collectors.joining("\n", "", "\n"));
     }
 
-    /** An array of events that are arrays. */
+    /** One JSON array of events in the short form. */
     public static String shortForm(History history) {
-        return history.events().stream().map(EventWriter::shortened).collect(Collectors.joining(",\n", "[", "]"));
+        return history.events().stream().map(EventWriter::shortForm).collect(Collectors.joining(",\n", "[", "]"));
     }
 }

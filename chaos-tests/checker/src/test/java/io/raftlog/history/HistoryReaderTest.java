@@ -51,7 +51,7 @@ class HistoryReaderTest {
     }
 
     @Test
-    void nothingIsAnEmptyHistory() {
+    void emptyInputIsAnEmptyHistory() {
         assertThat(Histories.read("").events()).isEmpty();
         assertThat(Histories.read(" [ ] ").events()).isEmpty();
     }
@@ -71,7 +71,7 @@ class HistoryReaderTest {
     }
 
     @Test
-    void anOffsetOfNoneIsNullOrNegative() {
+    void aNullOrNegativeOffsetIsAbsent() {
         History history = Histories.read("[0,1,\"invoke\",\"committed\",{\"x\":null,\"y\":-1,\"z\":3000000000}]");
 
         assertThat(history.operations().get(0).offsets())
@@ -80,17 +80,17 @@ class HistoryReaderTest {
     }
 
     @Test
-    void whereItGoesMayStandBesideEachKeyOfASeek() {
+    void aSeekMayHaveAnOffsetForEachKey() {
         History keys = Histories.read("[0,1,\"invoke\",\"seek\",[\"x\",\"y\"]]");
-        History places = Histories.read("[0,1,\"invoke\",\"seek\",{\"x\":7,\"y\":null}]");
+        History offsets = Histories.read("[0,1,\"invoke\",\"seek\",{\"x\":7,\"y\":null}]");
 
-        assertThat(places.operations().get(0).keys())
+        assertThat(offsets.operations().get(0).keys())
                 .isEqualTo(keys.operations().get(0).keys())
                 .containsExactly("x", "y");
     }
 
     @Test
-    void whatAProcessNeverHeardOfIsOfUnknownOutcome() {
+    void anOperationWithoutACompletionHasAnUnknownOutcome() {
         History history = Histories.read("[0,1,\"invoke\",\"send\",[[\"s\",\"x\",\"a\"]]]\n"
                 + "[1,1,\"invoke\",\"send\",[[\"s\",\"x\",\"b\"]]]\n[2,1,\"ok\",\"send\",[[\"s\",\"x\",[0,\"b\"]]]]");
 
@@ -107,10 +107,10 @@ class HistoryReaderTest {
         assertThat(history.lastTime()).isEqualTo(9);
     }
 
-    /** No other encoding is guessed: a guess may fail without a place. */
+    /** The encoding is not detected, because errors of the detection have no position. */
     @ParameterizedTest
     @ValueSource(bytes = {0, 1, 2, 3})
-    void whatLooksLikeAnotherEncodingIsRefusedWithItsPlace(byte at) {
+    void anotherEncodingIsRefusedWithItsPosition(byte at) {
         byte[] bytes = new byte[8];
         bytes[at] = '[';
 
@@ -131,28 +131,28 @@ class HistoryReaderTest {
                 "[0,1,\"invoke\",\"send\",{\"x\":1}]                         | line 2, column 22:   | a list of micro-operations",
                 "[0,1,\"invoke\",\"send\",[[\"s\",\"x\",{}]]]                | line 2, column 32:   | expected a value",
                 "[0,1,\"invoke\",\"poll\",[[\"p\",{\"x\":[[1]]}]]]           | line 2, column       | expected a value",
-                "[0,1,\"invoke\",\"commit\",{\"x\":\"3\"}]                   | line 2, column       | an offset, a whole number",
-                "[1.5,1,\"invoke\",\"send\",[]]                              | line 2, column 2:    | t, a whole number",
+                "[0,1,\"invoke\",\"commit\",{\"x\":\"3\"}]                   | line 2, column       | an offset, an integer",
+                "[1.5,1,\"invoke\",\"send\",[]]                              | line 2, column 2:    | t, an integer",
                 "[99999999999999999999,1,\"invoke\",\"send\",[]]             | line 2, column 2:    | beyond 64 bits",
                 "{\"i\":0,\"t\":1,\"p\":1,\"f\":\"send\"}                    | line 2, column       | the event has no type",
                 "{\"t\":1,\"v\":[]}                                          | line 2, column       | no type before v",
                 "{\"i\":0,\"time\":1}                                        | line 2, column       | unknown field \"time\"",
-                "[0,1,\"ok\",\"send\",[]]                                    | line 2, column       | has asked for nothing",
+                "[0,1,\"ok\",\"send\",[]]                                    | line 2, column       | has no pending operation",
                 "[0,1,\"invoke\",\"send\",[],{},7]                           | line 2, column       | six elements at most",
                 "7                                                           | line 2, column 1:    | expected an event",
                 "[0,1,\"invoke\",\"send\",[]]]                               | line 2, column       | Unexpected close marker",
             })
-    void badInputIsRefusedWithItsPlace(String line, String place, String reason) {
+    void badInputIsRefusedWithItsPosition(String line, String position, String reason) {
         String good = "[0,7,\"invoke\",\"poll\",[[\"p\"]]]\n";
 
         assertThatThrownBy(() -> Histories.read(good + line))
                 .isInstanceOf(BadHistoryException.class)
-                .hasMessageStartingWith(place)
+                .hasMessageStartingWith(position)
                 .hasMessageContaining(reason);
     }
 
     @Test
-    void whatWouldTakeMemoryOutOfProportionIsRefused() {
+    void oversizedTokensAndDeepNestingAreRefused() {
         assertThatThrownBy(() -> Histories.read("[0,1,\"invoke\",\"crash\"," + "[".repeat(100_000)))
                 .isInstanceOf(BadHistoryException.class)
                 .hasMessageContaining("line 1, column")
@@ -167,7 +167,7 @@ class HistoryReaderTest {
     }
 
     @Test
-    void anAnswerToAnotherQuestionIsRefused() {
+    void aCompletionOfAnotherFunctionIsRefused() {
         String text = "[0,1,\"invoke\",\"poll\",[[\"p\"]]]\n[1,1,\"ok\",\"send\",[]]";
 
         assertThatThrownBy(() -> Histories.read(text))

@@ -72,7 +72,7 @@ class HistoryRecorderTest {
     }
 
     @Test
-    void nothingIsRecordedAfterTheEnd() throws IOException {
+    void nothingIsRecordedAfterClose() throws IOException {
         HistoryRecorder recorder = HistoryRecorder.create(directory.resolve("history.jsonl"));
         recorder.close();
 

@@ -19,7 +19,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** What is written is read again; whatever else is read ends with the one exception that says so. */
+/** Written histories are read back unchanged, and other input fails only with a {@link BadHistoryException}. */
 class HistoryRoundTripProperties {
     @Property(tries = 300)
     void bothFormsAreReadAsTheyWereWritten(@ForAll("histories") History history) {
@@ -28,8 +28,8 @@ class HistoryRoundTripProperties {
     }
 
     @Property(tries = 300)
-    void aRecordedHistoryThatIsCutSomewhereIsReadToThereOrRefused(
-            @ForAll("histories") History history, @ForAll Random random) throws IOException {
+    void aTruncatedHistoryIsReadAsAPrefixOrRefused(@ForAll("histories") History history, @ForAll Random random)
+            throws IOException {
         byte[] bytes = Histories.recorded(history).getBytes(StandardCharsets.UTF_8);
         byte[] cut = Arrays.copyOf(bytes, random.nextInt(bytes.length + 1));
 
@@ -66,18 +66,18 @@ class HistoryRoundTripProperties {
 
     @Provide
     Arbitrary<History> histories() {
-        return asked().list().ofMaxSize(12).map(HistoryRoundTripProperties::history);
+        return call().list().ofMaxSize(12).map(HistoryRoundTripProperties::history);
     }
 
-    private record Asked(String function, EventPayload asked, EventPayload answered, EventType end, Details details) {}
+    private record Call(String function, EventPayload request, EventPayload response, EventType end, Details details) {}
 
-    /** Processes that ask one after the other, each with a number of its own. */
-    private static History history(List<Asked> operations) {
+    /** Runs the calls one after the other, each in its own process. */
+    private static History history(List<Call> operations) {
         var events = new ArrayList<Event>();
-        for (Asked asked : operations) {
+        for (Call call : operations) {
             long process = events.size();
             long time = 1000L * events.size();
-            if (asked.end() == EventType.NEMESIS) {
+            if (call.end() == EventType.NEMESIS) {
                 events.add(new Event(
                         events.size(),
                         time,
@@ -89,54 +89,49 @@ class HistoryRoundTripProperties {
                 continue;
             }
             events.add(new Event(
-                    events.size(), time, process, EventType.INVOKE, asked.function(), asked.asked(), Details.NONE));
-            if (asked.end() != EventType.INVOKE) {
+                    events.size(), time, process, EventType.INVOKE, call.function(), call.request(), Details.NONE));
+            if (call.end() != EventType.INVOKE) {
                 events.add(new Event(
-                        events.size(),
-                        time,
-                        process,
-                        asked.end(),
-                        asked.function(),
-                        asked.answered(),
-                        asked.details()));
+                        events.size(), time, process, call.end(), call.function(), call.response(), call.details()));
             }
         }
         return History.of(events);
     }
 
-    private static Arbitrary<Asked> asked() {
+    private static Arbitrary<Call> call() {
         Arbitrary<Details> details = Arbitraries.of(
                 Details.NONE,
                 Details.of("pid", 9).with("seq", 12L).with("node", "n2"),
                 Details.of("rebalance", List.of("x", "y")).with("rewind", true).with("at", Map.of("x", 1.5)));
         Arbitrary<EventType> ends = Arbitraries.of(EventType.class);
         return Combinators.combine(payloads(), ends, details)
-                .as((both, end, more) -> new Asked(both.function(), both.asked(), both.answered(), end, more));
+                .as((payloads, end, more) ->
+                        new Call(payloads.function(), payloads.request(), payloads.response(), end, more));
     }
 
-    private record Both(String function, EventPayload asked, EventPayload answered) {}
+    private record Payloads(String function, EventPayload request, EventPayload response) {}
 
-    private static Arbitrary<Both> payloads() {
-        Arbitrary<Both> send = Combinators.combine(keys(), offsets(), values())
-                .as((key, offset, value) -> new Both(
+    private static Arbitrary<Payloads> payloads() {
+        Arbitrary<Payloads> send = Combinators.combine(keys(), offsets(), values())
+                .as((key, offset, value) -> new Payloads(
                         "send",
                         EventPayload.of(new MicroOp.Send(key, value)),
                         EventPayload.of(new MicroOp.Sent(key, offset, value))));
-        Arbitrary<Both> poll = Arbitraries.maps(keys(), reads().list().ofMaxSize(4))
+        Arbitrary<Payloads> poll = Arbitraries.maps(keys(), reads().list().ofMaxSize(4))
                 .ofMaxSize(3)
-                .map(reads -> new Both(
+                .map(reads -> new Payloads(
                         "poll", EventPayload.of(new MicroOp.Poll()), EventPayload.of(new MicroOp.Polled(reads))));
-        Arbitrary<Both> commit = Combinators.combine(keys(), offsets().injectNull(0.2))
+        Arbitrary<Payloads> commit = Combinators.combine(keys(), offsets().injectNull(0.2))
                 .as((key, offset) -> new EventPayload.Offsets(
                         Map.of(key, offset == null ? OptionalLong.empty() : OptionalLong.of(offset))))
-                .map(offsets -> new Both("commit", offsets, offsets));
-        Arbitrary<Both> joined = keys().list()
+                .map(offsets -> new Payloads("commit", offsets, offsets));
+        Arbitrary<Payloads> joined = keys().list()
                 .ofMaxSize(3)
-                .map(keys -> new Both("joined", EventPayload.NOTHING, EventPayload.keys(keys)));
-        Arbitrary<Both> topic = keys().map(
-                        name -> new Both("create", EventPayload.topic(name), EventPayload.topic(name, "id-" + name)));
-        Arbitrary<Both> other = keys().map(name ->
-                new Both("crash", EventPayload.NOTHING, EventPayload.json(Map.of(name, List.of(1, true)))));
+                .map(keys -> new Payloads("joined", EventPayload.NOTHING, EventPayload.keys(keys)));
+        Arbitrary<Payloads> topic = keys().map(name ->
+                new Payloads("create", EventPayload.topic(name), EventPayload.topic(name, "id-" + name)));
+        Arbitrary<Payloads> other = keys().map(name ->
+                new Payloads("crash", EventPayload.NOTHING, EventPayload.json(Map.of(name, List.of(1, true)))));
         return Arbitraries.oneOf(send, poll, commit, joined, topic, other);
     }
 

@@ -1,4 +1,4 @@
-/** Histories, read, written and recorded. */
+/** Tests of reading, writing and recording histories. */
 @NullMarked
 package io.raftlog.history;
 

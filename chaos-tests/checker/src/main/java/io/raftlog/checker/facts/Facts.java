@@ -19,7 +19,7 @@ import java.util.function.ToLongFunction;
  * <p>Immutable once built.
  */
 public final class Facts {
-    private static final Set<String> TELLING = Set.of("log", "status");
+    private static final Set<String> OBSERVATIONS = Set.of("log", "status");
 
     private final History history;
     private final Map<String, PartitionFacts> partitions;
@@ -44,7 +44,7 @@ public final class Facts {
         return history;
     }
 
-    /** Sorted by key. */
+    /** All partitions, sorted by key. */
     public Collection<PartitionFacts> partitions() {
         return partitions.values();
     }
@@ -53,7 +53,7 @@ public final class Facts {
         return Optional.ofNullable(partitions.get(key));
     }
 
-    /** In the order in which they began. */
+    /** All operations, in the order in which they began. */
     public List<Operation> operations() {
         return history.operations();
     }
@@ -69,7 +69,7 @@ public final class Facts {
      */
     public long lastFault() {
         return history.events().stream()
-                .filter(event -> event.type() == EventType.NEMESIS && !TELLING.contains(event.function()))
+                .filter(event -> event.type() == EventType.NEMESIS && !OBSERVATIONS.contains(event.function()))
                 .mapToLong(Event::time)
                 .max()
                 .orElse(Long.MIN_VALUE);

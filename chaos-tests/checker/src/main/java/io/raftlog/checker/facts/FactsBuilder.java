@@ -41,19 +41,19 @@ final class FactsBuilder {
             byFunction
                     .computeIfAbsent(operation.function(), function -> new ArrayList<>())
                     .add(operation);
-            noteWrites(operation);
+            collectWrites(operation);
             if (READING.contains(operation.function())) {
-                noteReads(operation);
+                collectReads(operation);
             }
         }
         unproven.stream().filter(this::isProven).forEach(this::placeWrites);
-        settle();
+        complete();
         return new Facts(history, partitions, byFunction);
     }
 
-    private void noteWrites(Operation operation) {
+    private void collectWrites(Operation operation) {
         boolean transaction = operation.is("txn");
-        boolean answered = false;
+        boolean hasOffset = false;
         for (MicroOp.Write write : operation.writes()) {
             PartitionFacts partition = partition(write.key());
             Trace trace = partition.at(write.value());
@@ -65,20 +65,20 @@ final class FactsBuilder {
                 partition.writtenInTransaction();
             }
             if (write instanceof MicroOp.Sent sent) {
-                answered = true;
+                hasOffset = true;
                 if (operation.isOk()) {
                     trace.acknowledgedAt(sent.offset());
                     partition.place(trace, sent.offset());
                 }
             }
         }
-        if (answered && operation.outcome() == EventType.INFO) {
+        if (hasOffset && operation.outcome() == EventType.INFO) {
             unproven.add(operation);
         }
     }
 
-    /** With any outcome: a poll never returns uncommitted records, even if it fails in the end. */
-    private void noteReads(Operation operation) {
+    /** Reads count with any outcome: a poll never returns uncommitted records, even if it fails in the end. */
+    private void collectReads(Operation operation) {
         for (Map<String, List<Read>> poll : operation.polls()) {
             poll.forEach((key, reads) -> {
                 PartitionFacts partition = partition(key);
@@ -110,7 +110,7 @@ final class FactsBuilder {
         }
     }
 
-    /** The answers about the first offset, by partition. */
+    /** The successful queries for the log start, by partition. */
     private Map<String, List<Operation>> begins() {
         var begins = new HashMap<String, List<Operation>>();
         for (Operation begin : byFunction.getOrDefault("begin", List.of())) {
@@ -129,7 +129,7 @@ final class FactsBuilder {
      * Sets the final scan of each partition: the last one that names it. A scan that names only others found nothing in
      * it.
      */
-    private void settle() {
+    private void complete() {
         Map<String, Operation> lastOfKey = new HashMap<>();
         Operation last = null;
         for (Operation scan : byFunction.getOrDefault("final", List.of())) {
@@ -143,8 +143,8 @@ final class FactsBuilder {
         Map<String, List<Operation>> begins = begins();
         for (PartitionFacts partition : partitions.values()) {
             Operation scan = lastOfKey.getOrDefault(partition.key(), last);
-            List<Operation> ofKey = begins.getOrDefault(partition.key(), List.of());
-            partition.settle(scan == null ? null : scan(partition, scan, ofKey));
+            List<Operation> partitionBegins = begins.getOrDefault(partition.key(), List.of());
+            partition.complete(scan == null ? null : scan(partition, scan, partitionBegins));
         }
     }
 
@@ -165,7 +165,7 @@ final class FactsBuilder {
         return new Scan(operation, reads, start(partition.key(), operation, reads, begins));
     }
 
-    /** The first offset at the time of the scan: answers from before are a lower bound, any answer is an upper one. */
+    /** The first offset at the time of the scan: earlier queries give a lower bound, and all queries an upper bound. */
     private long start(String key, Operation scan, List<Read> reads, List<Operation> begins) {
         long lowest = logStart.applyAsLong(key);
         long highest = lowest;

@@ -29,7 +29,7 @@ public final class PartitionFacts {
     private boolean inTransactions;
     private boolean compacted;
     private boolean repeating;
-    private Order order = Order.of(new long[0]);
+    private OffsetOrder order = OffsetOrder.of(new long[0]);
     private @Nullable Scan scan;
 
     PartitionFacts(String key) {
@@ -75,7 +75,7 @@ public final class PartitionFacts {
         return Collections.unmodifiableList(unreadable);
     }
 
-    public Order order() {
+    public OffsetOrder order() {
         return order;
     }
 
@@ -122,11 +122,11 @@ public final class PartitionFacts {
         unreadable.add(new Unreadable(reader, offset));
     }
 
-    void settle(@Nullable Scan finalScan) {
+    void complete(@Nullable Scan finalScan) {
         scan = finalScan;
-        traces.values().forEach(Trace::settle);
+        traces.values().forEach(Trace::complete);
         placements.sort((a, b) -> Long.compare(a.offset(), b.offset()));
-        order = Order.of(orderedOffsets(finalScan));
+        order = OffsetOrder.of(orderedOffsets(finalScan));
     }
 
     /** The offsets of the scan, and those that retention deleted before it; without a scan, all known offsets. */

@@ -6,6 +6,7 @@ import io.raftlog.history.Value;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class Trace {
     private final Value value;
     private @Nullable Operation writer;
-    private long firstAsked = Long.MAX_VALUE;
+    private long firstInvoked = Long.MAX_VALUE;
     private boolean acknowledged;
     private long acknowledgedOffset;
     private boolean placed;
@@ -47,9 +48,9 @@ public final class Trace {
         return Optional.ofNullable(writer);
     }
 
-    /** When its first send began; never if it was not sent. */
-    public long firstAsked() {
-        return firstAsked;
+    /** When its first send began; {@link Long#MAX_VALUE} if it was not sent. */
+    public long firstInvoked() {
+        return firstInvoked;
     }
 
     /** Whether its send certainly happened. */
@@ -111,8 +112,16 @@ public final class Trace {
         return inFinal ? OptionalLong.of(lastInFinal) : lastOffset();
     }
 
+    /** The events that a finding cites: the send, the first read, and a read at another offset. */
+    public Event[] events() {
+        return Stream.of(writer().map(Operation::last), firstReader(), contradiction())
+                .flatMap(Optional::stream)
+                .distinct()
+                .toArray(Event[]::new);
+    }
+
     void written(Operation by) {
-        firstAsked = Math.min(firstAsked, by.begin());
+        firstInvoked = Math.min(firstInvoked, by.begin());
         if (writer == null || certainty(by) > certainty(writer)) {
             writer = by;
         }
@@ -145,7 +154,7 @@ public final class Trace {
     }
 
     /** Must be called once at the end. */
-    void settle() {
+    void complete() {
         if (!acknowledged || reader == null) {
             contradiction = null;
         } else if (readOffset != acknowledgedOffset) {

@@ -15,18 +15,18 @@ import java.util.stream.Stream;
 
 /**
  * {@code poll-skip} and {@code nonmonotonic-poll}: a poll does not continue after the last record of the previous
- * successful poll of the process, under the same assignment. After a poll that failed or has an unknown outcome, it
- * must return there. Not checked if a group assigns the partitions (other detectors do that), nor for partitions in
- * {@code x.rebalance}. Logarithmic time for each partition of each poll.
+ * successful poll of the process, under the same assignment. After a poll that failed or has an unknown outcome, the
+ * next one must continue from the same position. Not checked if a group assigns the partitions (other detectors do
+ * that), nor for partitions in {@code x.rebalance}. Logarithmic time for each partition of each poll.
  */
-final class PollsBetween implements Detector {
+final class OrderBetweenPolls implements Detector {
     @Override
     public Stream<Finding> find(Facts facts, Settings settings) {
         var findings = new ArrayList<Finding>();
         var positions = new ReadPositions();
         for (Operation operation : facts.operations()) {
-            positions.notice(operation);
-            // Including partitions without records: other members may have had them meanwhile.
+            positions.update(operation);
+            // This includes partitions without records: other members may have read them meanwhile.
             List<?> rebalanced = operation.source("rebalance").list("rebalance");
             rebalanced.forEach(key -> positions.forget(operation, key.toString()));
             if (operation.isOk() && (operation.is("poll") || operation.is("txn"))) {
@@ -35,7 +35,7 @@ final class PollsBetween implements Detector {
                         if (rebalanced.contains(key)) {
                             positions.forget(operation, key);
                         } else {
-                            follow(facts.partition(key), operation, reads, positions)
+                            check(facts.partition(key), operation, reads, positions)
                                     .ifPresent(findings::add);
                         }
                     });
@@ -45,7 +45,7 @@ final class PollsBetween implements Detector {
         return findings.stream();
     }
 
-    private static Optional<Finding> follow(
+    private static Optional<Finding> check(
             Optional<PartitionFacts> known, Operation poll, List<Read> reads, ReadPositions positions) {
         PartitionFacts partition = known.orElseThrow();
         List<Read> ordered = reads.stream()
@@ -70,7 +70,7 @@ final class PollsBetween implements Detector {
 
     private static Finding finding(
             Anomaly anomaly, PartitionFacts partition, Operation poll, ReadPositions.Position last, Read next) {
-        String what = "process " + poll.process() + " had read " + last.read() + " and was given " + next + " next";
+        String what = "process " + poll.process() + " had read " + last.read() + " and received " + next + " next";
         return Finding.of(anomaly, partition.key(), what, last.poll().last(), poll.last());
     }
 }

@@ -23,13 +23,13 @@ import java.util.stream.Stream;
  *
  * <ul>
  *   <li>{@code torn-txn}: the final scan contains some of its sends, but not all. This holds for any outcome, known or
- *       not. Checked if the transaction was over when the scan began, or never returned
+ *       not. Checked if the transaction completed before the scan began, or never returned
  *   <li>{@code precommitted-read}: one of its polls returned a value that it sends itself
  * </ul>
  */
-final class Transactions implements Detector {
-    private enum Fate {
-        THERE,
+final class TransactionAtomicity implements Detector {
+    private enum Visibility {
+        VISIBLE,
         MISSING,
         UNKNOWN
     }
@@ -37,50 +37,51 @@ final class Transactions implements Detector {
     @Override
     public Stream<Finding> find(Facts facts, Settings settings) {
         return facts.operations("txn").stream()
-                .flatMap(txn -> Stream.concat(torn(facts, txn).stream(), readEarly(txn)));
+                .flatMap(txn -> Stream.concat(torn(facts, txn).stream(), precommittedReads(txn)));
     }
 
     private static Optional<Finding> torn(Facts facts, Operation txn) {
         List<MicroOp.Write> writes = txn.writes();
-        Map<Fate, List<MicroOp.Write>> fates = writes.stream().collect(Collectors.groupingBy(w -> fate(facts, txn, w)));
-        List<MicroOp.Write> there = fates.getOrDefault(Fate.THERE, List.of());
-        List<MicroOp.Write> missing = fates.getOrDefault(Fate.MISSING, List.of());
-        if (there.isEmpty() || missing.isEmpty()) {
+        Map<Visibility, List<MicroOp.Write>> byVisibility =
+                writes.stream().collect(Collectors.groupingBy(w -> visibility(facts, txn, w)));
+        List<MicroOp.Write> visible = byVisibility.getOrDefault(Visibility.VISIBLE, List.of());
+        List<MicroOp.Write> missing = byVisibility.getOrDefault(Visibility.MISSING, List.of());
+        if (visible.isEmpty() || missing.isEmpty()) {
             return Optional.empty();
         }
         String place = missing.get(0).key();
-        String what = "of a transaction's " + writes.size() + " sends " + named(there) + " can be read in the end, "
-                + named(missing) + " cannot";
+        String what = "of a transaction's " + writes.size() + " sends " + describe(visible) + " are in the final scan, "
+                + describe(missing) + " are not";
         return Optional.of(Finding.of(TORN_TXN, place, what, txn.last()));
     }
 
-    private static Fate fate(Facts facts, Operation txn, MicroOp.Write write) {
+    private static Visibility visibility(Facts facts, Operation txn, MicroOp.Write write) {
         PartitionFacts partition = facts.partition(write.key()).orElseThrow();
         Trace trace = partition.trace(write.value()).orElseThrow();
         Optional<Scan> scan =
                 partition.scan().filter(s -> txn.last().time() < s.operation().begin());
         if (scan.isEmpty()) {
-            return Fate.UNKNOWN;
+            return Visibility.UNKNOWN;
         }
         if (trace.isInFinal()) {
-            return Fate.THERE;
+            return Visibility.VISIBLE;
         }
-        // May have been deleted: it is below the start of the log, or its offset is unknown.
+        // The record may have been deleted if it is below the log start, or if its offset is unknown.
         OptionalLong offset = trace.lastOffset();
         boolean deleted = offset.isPresent()
                 ? offset.getAsLong() < scan.get().start()
                 : scan.get().start() > 0;
-        return deleted ? Fate.UNKNOWN : Fate.MISSING;
+        return deleted ? Visibility.UNKNOWN : Visibility.MISSING;
     }
 
-    private static String named(List<MicroOp.Write> writes) {
+    private static String describe(List<MicroOp.Write> writes) {
         return writes.stream()
-                .limit(Verdict.EXAMPLES)
+                .limit(Verdict.MAX_EXAMPLES)
                 .map(write -> write.value() + " of " + write.key())
                 .collect(Collectors.joining(", "));
     }
 
-    private static Stream<Finding> readEarly(Operation txn) {
+    private static Stream<Finding> precommittedReads(Operation txn) {
         List<Map<String, List<Read>>> polls = txn.polls();
         if (polls.isEmpty()) {
             return Stream.empty();

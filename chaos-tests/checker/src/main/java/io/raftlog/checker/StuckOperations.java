@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * (else {@code max_gap}) after it began and after the last fault. Ignored if its process began another operation: then
  * the recorder missed the end. n log n.
  */
-final class Stuck implements Detector {
+final class StuckOperations implements Detector {
     @Override
     public Stream<Finding> find(Facts facts, Settings settings) {
         if (settings.returnWithin().isEmpty() && settings.maxGap().isEmpty()) {

@@ -9,15 +9,15 @@ import java.util.OptionalLong;
  *
  * <p>Immutable.
  */
-public final class Order {
+public final class OffsetOrder {
     private final long[] offsets;
 
-    private Order(long[] offsets) {
+    private OffsetOrder(long[] offsets) {
         this.offsets = offsets;
     }
 
-    /** From offsets in any order, possibly with duplicates. */
-    static Order of(long[] offsets) {
+    /** The offsets may be in any order, and may repeat. */
+    static OffsetOrder of(long[] offsets) {
         long[] sorted = offsets.clone();
         Arrays.sort(sorted);
         int distinct = 0;
@@ -26,7 +26,7 @@ public final class Order {
                 sorted[distinct++] = offset;
             }
         }
-        return new Order(Arrays.copyOf(sorted, distinct));
+        return new OffsetOrder(Arrays.copyOf(sorted, distinct));
     }
 
     /** The index of an offset; empty if no record is known there. */

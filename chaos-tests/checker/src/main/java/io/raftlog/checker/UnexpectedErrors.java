@@ -31,24 +31,24 @@ import java.util.stream.Stream;
  *       for {@code stall_bound} although its group commits
  * </ul>
  */
-final class Errors implements Detector {
-    /** How much of a log line is shown. */
-    private static final int SHOWN = 400;
+final class UnexpectedErrors implements Detector {
 
-    /** The message and the exception. */
-    private static final int LINES_SHOWN = 2;
+    private static final int MAX_LINE_LENGTH = 400;
+
+    /** A finding quotes the message and the exception. */
+    private static final int MAX_LINES = 2;
 
     @Override
     public Stream<Finding> find(Facts facts, Settings settings) {
         var findings = new ArrayList<Finding>();
-        Map<String, Event> standingSince = new HashMap<>();
+        Map<String, Event> stalledSince = new HashMap<>();
         for (Event event : facts.history().events()) {
             if (event.type().isCompletion()) {
                 unclassified(event, settings).ifPresent(findings::add);
             } else if (event.type() == EventType.NEMESIS && event.function().equals("log")) {
-                broken(event).ifPresent(findings::add);
+                serverAssertion(event).ifPresent(findings::add);
             } else if (event.type() == EventType.NEMESIS && event.function().equals("status")) {
-                zombie(event, standingSince, settings.stallBound()).ifPresent(findings::add);
+                zombie(event, stalledSince, settings.stallBound()).ifPresent(findings::add);
             }
         }
         return findings.stream();
@@ -65,32 +65,32 @@ final class Errors implements Detector {
                         event));
     }
 
-    private static Optional<Finding> broken(Event log) {
+    private static Optional<Finding> serverAssertion(Event log) {
         List<?> lines = log.payload() instanceof EventPayload.Other other
                 ? other.json() instanceof List<?> list ? list : List.of(other.json())
                 : List.of();
-        Optional<String> sign = InvariantViolations.in(lines.toString());
-        if (sign.isEmpty()) {
-            sign = log.details().text("level").filter("ERROR"::equals);
+        Optional<String> marker = InvariantViolations.in(lines.toString());
+        if (marker.isEmpty()) {
+            marker = log.details().text("level").filter("ERROR"::equals);
         }
-        return sign.map(found -> Finding.of(
+        return marker.map(found -> Finding.of(
                 SERVER_ASSERT,
                 log.details().text("node").orElse("a node"),
-                where(log.details()) + " says " + found + ": " + shown(lines),
+                location(log.details()) + " says " + found + ": " + excerpt(lines),
                 log));
     }
 
-    private static String where(Details log) {
+    private static String location(Details log) {
         return log.text("file")
                 .map(file -> file + log.text("line").map(line -> ":" + line).orElse(""))
                 .orElse("its log");
     }
 
-    private static String shown(List<?> lines) {
+    private static String excerpt(List<?> lines) {
         return lines.stream()
-                .limit(LINES_SHOWN)
+                .limit(MAX_LINES)
                 .map(Object::toString)
-                .map(line -> line.length() <= SHOWN ? line : line.substring(0, SHOWN) + "...")
+                .map(line -> line.length() <= MAX_LINE_LENGTH ? line : line.substring(0, MAX_LINE_LENGTH) + "...")
                 .collect(Collectors.joining(" | "));
     }
 
@@ -98,12 +98,12 @@ final class Errors implements Detector {
      * Remembers for each replica the first status since which it has applied nothing although there were committed
      * entries.
      */
-    private static Optional<Finding> zombie(Event status, Map<String, Event> standingSince, long bound) {
+    private static Optional<Finding> zombie(Event status, Map<String, Event> stalledSince, long bound) {
         Details now = status.details();
         String replica =
                 now.text("node").orElse("a node") + " " + now.text("replica").orElse("");
         if (!now.flag("healthy").orElse(false)) {
-            standingSince.remove(replica);
+            stalledSince.remove(replica);
             return Optional.empty();
         }
         if (!now.text("state").orElse("RUNNING").equals("RUNNING")) {
@@ -111,15 +111,15 @@ final class Errors implements Detector {
             return Optional.of(Finding.of(ZOMBIE_REPLICA, replica.strip(), what, status));
         }
         OptionalLong applied = now.number("applied");
-        Event since = standingSince.get(replica);
+        Event since = stalledSince.get(replica);
         if (since == null || !applied.equals(since.details().number("applied"))) {
-            standingSince.put(replica, status);
+            stalledSince.put(replica, status);
             return Optional.empty();
         }
-        boolean moved = now.number("committed").orElse(0)
+        boolean groupAdvanced = now.number("committed").orElse(0)
                 > since.details().number("committed").orElse(0);
-        if (moved && status.time() - since.time() >= bound) {
-            standingSince.put(replica, status);
+        if (groupAdvanced && status.time() - since.time() >= bound) {
+            stalledSince.put(replica, status);
             String what = "healthy, and has applied nothing for " + (status.time() - since.time())
                     + " while its group committed";
             return Optional.of(Finding.of(ZOMBIE_REPLICA, replica.strip(), what, since, status));

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * records or go back. Allowed for partitions in the operation's {@code x.rebalance}, which were assigned or revoked
  * meanwhile. Logarithmic time for each record.
  */
-final class PollsWithin implements Detector {
+final class OrderWithinPolls implements Detector {
     @Override
     public Stream<Finding> find(Facts facts, Settings settings) {
         return Stream.of("poll", "txn", "final")
@@ -59,7 +59,7 @@ final class PollsWithin implements Detector {
         return Finding.of(
                 anomaly,
                 partition.key(),
-                "one " + operation.function() + " gave " + before + " and then " + read,
+                "one " + operation.function() + " returned " + before + " and then " + read,
                 operation.last());
     }
 }
