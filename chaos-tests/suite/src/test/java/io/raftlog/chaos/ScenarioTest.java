@@ -31,9 +31,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three node processes, clients at work, a leader that something goes wrong with, and once that is over perhaps again: afterwards the
- * history of what the clients saw is judged. What is sent and what is done follow from a seed; which node is hit is seen when its time
- * has come.
+ * Three node processes, clients at work, a leader that something goes wrong with, and once that is over perhaps again:
+ * afterwards the history of what the clients saw is judged. What is sent and what is done follow from a seed; which
+ * node is hit is seen when its time has come.
  */
 @Slow("a cluster for each scenario")
 class ScenarioTest {
@@ -42,7 +42,9 @@ class ScenarioTest {
     private static final Duration WORK = Duration.ofSeconds(12);
     private static final int ACKS_BEFORE = 100;
 
-    /** Kafka's library adds six workloads. With the usual rate, two processors would have no time left for a failover. */
+    /**
+     * Kafka's library adds six workloads. With the usual rate, two processors would have no time left for a failover.
+     */
     private static final double KAFKA_SENDS_PER_SECOND = 100;
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -77,7 +79,7 @@ class ScenarioTest {
 
         VerifyResult result = assertHolds(fault(FaultKind.PAUSE, 4).overlappedBy(cut));
 
-        VerifyResult.FaultDone pause = result.timeline().get(0);
+        VerifyResult.FaultResult pause = result.timeline().get(0);
         assertThat(result.timeline().get(1).at()).isBetween(pause.at(), pause.at() + pause.lasted());
     }
 
@@ -109,7 +111,7 @@ class ScenarioTest {
     @Test
     void theCableOfALeaderIsPulled() throws Exception {
         assumeAvailable(FaultKind.UNPLUG);
-        NodeCables cables = NodeCables.laidTo(LAYOUT.nodes());
+        NodeCables cables = NodeCables.create(LAYOUT.nodes());
 
         assertHolds(
                 LAYOUT.withPlaces(cables.places()),
@@ -126,7 +128,7 @@ class ScenarioTest {
                 LAYOUT,
                 cluster -> {
                     Testbed testbed = Testbed.of(cluster, SEED);
-                    testbed.fitClocks();
+                    testbed.installClocks();
                     return testbed;
                 },
                 fault(FaultKind.CLOCK, 4));
@@ -176,9 +178,9 @@ class ScenarioTest {
             assertThat(result.verdict())
                     .as(() -> "see " + report + "\n" + verdict(report))
                     .isEqualTo("valid");
-            assertThat(result.timeline()).allMatch(VerifyResult.FaultDone::bit);
+            assertThat(result.timeline()).allMatch(VerifyResult.FaultResult::bit);
             assertThat(result.timeline())
-                    .extracting(VerifyResult.FaultDone::kind)
+                    .extracting(VerifyResult.FaultResult::kind)
                     .containsExactlyElementsOf(labels(faults));
             return result;
         } finally {

@@ -55,7 +55,7 @@ class UpgradeTest {
         LocalCluster cluster =
                 LocalCluster.create(folder.resolve("cluster"), LocalCluster.Layout.DEFAULT.withFirstPort(22_951));
         try (Testbed testbed = Testbed.of(cluster, SEED)) {
-            testbed.swapWith(before);
+            testbed.setOtherVersion(before);
             cluster.nodes().forEach(node -> cluster.run(node.id(), Optional.of(before)));
             cluster.start();
 

@@ -61,7 +61,7 @@ class WrongClocksTest {
                         .withFirstPort(23_201)
                         .withConfig(Map.of("retention.check.interval.ms", "100")));
         testbed = Testbed.of(cluster, 1);
-        testbed.fitClocks();
+        testbed.installClocks();
         cluster.start();
         client = RaftlogClient.connect(cluster.bootstrapServers());
         create(LEDGER, KEPT_FOR);

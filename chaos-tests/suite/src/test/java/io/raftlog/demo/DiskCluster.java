@@ -71,13 +71,13 @@ final class DiskCluster implements AutoCloseable {
     final class Writing implements AutoCloseable {
         private final RaftlogClient client = connect();
         private final GeneratedRecords source;
-        private final Writer writer;
+        private final DemoWriter writer;
         private final Thread thread;
         private final List<Throwable> failures = new ArrayList<>();
 
         Writing(String name, long records) throws Exception {
             source = new GeneratedRecords(records, KEYS, 42);
-            writer = new Writer(source, name, PARTITIONS);
+            writer = new DemoWriter(source, name, PARTITIONS);
             client.admin()
                     .createTopic(NewTopic.of(name).withPartitions(PARTITIONS).withReplicationFactor(3))
                     .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);

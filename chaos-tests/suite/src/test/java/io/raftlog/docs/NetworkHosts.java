@@ -19,8 +19,9 @@ import java.util.stream.Collectors;
 
 /**
  * Machines named rl1, rl2 and so on, as far as a node can tell: each has a network, processes and files of its own. The
- * folder where commands run has raftlog's archive, with a command that runs what was just built. What is written to {@code /etc}, {@code /opt}, {@code /usr/local} and {@code /var} is
- * in memory, and gone with the machine. Needs root; {@link #unavailable} says what is missing.
+ * folder where commands run has raftlog's archive, with a command that runs what was just built. What is written to
+ * {@code /etc}, {@code /opt}, {@code /usr/local} and {@code /var} is in memory, and gone with the machine. Needs root;
+ * {@link #unavailable} says what is missing.
  *
  * <p>Confined to one thread.
  */
@@ -83,7 +84,7 @@ final class NetworkHosts implements AutoCloseable {
     /** @param folder for the files that make the machines */
     static NetworkHosts on(Path folder, int count) throws IOException {
         writeArchive(folder.resolve("raftlog-1"));
-        var hosts = new NetworkHosts(folder, NodeCables.laidTo(count));
+        var hosts = new NetworkHosts(folder, NodeCables.create(count));
         try {
             for (int number = 1; number <= count; number++) {
                 hosts.start(number);

@@ -8,7 +8,7 @@ final class Printed {
     private static final String DURATION = "\\d+m \\d+s|[\\d,]+(\\.\\d+)? m?s\\b";
 
     private static final String FAULT = "(?:and )?(?:(?:restart|kill -9|pause) of node \\d"
-            + "|node \\d (?:\\d+ to TIME away|cut off both ways, bytes \\w+|(?:mute|deaf), bytes \\w+|cut off for \\d+ of every TIME))";
+            + "|node \\d (?:delayed by \\d+ to TIME|cut off both ways, bytes \\w+|cannot (?:send|receive), bytes \\w+|cut off for \\d+ of every TIME))";
 
     private Printed() {}
 

@@ -30,7 +30,7 @@ final class ReadmeBlocks {
     }
 
     static String verification() throws IOException {
-        return blockWith("judging the history");
+        return blockWith("checking the history");
     }
 
     static List<Typed> shell() throws IOException {

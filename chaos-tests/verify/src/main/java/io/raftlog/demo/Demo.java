@@ -35,27 +35,27 @@ public final class Demo {
     /** The timeout for the start of the nodes. */
     public static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
-    private static final long ANSWER_SECONDS = 60;
+    private static final long REQUEST_TIMEOUT_SECONDS = 60;
 
     private final RecordSource source;
     private final long killAfter;
     private final String topic;
-    private final Consumer<String> story;
+    private final Consumer<String> progress;
 
-    private Demo(RecordSource source, long killAfter, String topic, Consumer<String> story) {
+    private Demo(RecordSource source, long killAfter, String topic, Consumer<String> progress) {
         this.source = source;
         this.killAfter = killAfter;
         this.topic = topic;
-        this.story = story;
+        this.progress = progress;
     }
 
-    /** With generated records; {@code story} is called for each step. */
-    public static Demo generated(long records, int keys, Consumer<String> story) {
-        return new Demo(new GeneratedRecords(records, keys, 42), records / 2, "demo", story);
+    /** A demo with generated records; {@code progress} is called for each step. */
+    public static Demo generated(long records, int keys, Consumer<String> progress) {
+        return new Demo(new GeneratedRecords(records, keys, 42), records / 2, "demo", progress);
     }
 
-    /** With the lines of a file, which is read once before to count them. */
-    public static Demo ofFile(Path file, String keyField, Consumer<String> story) throws IOException {
+    /** A demo with the lines of a file. Reads the file once to count them. */
+    public static Demo ofFile(Path file, String keyField, Consumer<String> progress) throws IOException {
         FileRecords source = new FileRecords(file, new JsonField(keyField));
         long lines = 0;
         try (RecordSource.Reader reader = source.open()) {
@@ -66,12 +66,12 @@ public final class Demo {
         if (lines == 0) {
             throw new IOException(file + " is empty");
         }
-        return new Demo(source, lines / 2, "demo", story);
+        return new Demo(source, lines / 2, "demo", progress);
     }
 
     /** Prints what the demo is about to do. */
     public void announce() {
-        tell("%s · %d partitions · %d replicas", source.description(), PARTITIONS, REPLICAS);
+        print("%s · %d partitions · %d replicas", source.description(), PARTITIONS, REPLICAS);
     }
 
     /**
@@ -84,8 +84,8 @@ public final class Demo {
         try (RaftlogClient client = RaftlogClient.connect(cluster.clientConfig())) {
             client.admin()
                     .createTopic(NewTopic.of(topic).withPartitions(PARTITIONS).withReplicationFactor(REPLICAS))
-                    .get(ANSWER_SECONDS, TimeUnit.SECONDS);
-            Writer writer = new Writer(source, topic, PARTITIONS);
+                    .get(REQUEST_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            DemoWriter writer = new DemoWriter(source, topic, PARTITIONS);
             long writingBegun = System.nanoTime();
             Killed killed = writeAndKill(cluster, client, writer);
             Duration writing = since(writingBegun);
@@ -117,7 +117,7 @@ public final class Demo {
     /** @param leaderOf the partitions that the node led when it was killed */
     private record Killed(int node, List<Integer> leaderOf) {}
 
-    private Killed writeAndKill(LocalCluster cluster, RaftlogClient client, Writer writer) throws Exception {
+    private Killed writeAndKill(LocalCluster cluster, RaftlogClient client, DemoWriter writer) throws Exception {
         ExecutorService thread = Executors.newSingleThreadExecutor();
         try {
             Future<?> writing = thread.submit((Callable<?>) () -> {
@@ -128,7 +128,11 @@ public final class Demo {
             Killed killed = killLeader(cluster, client, writer);
             long begun = System.nanoTime();
             cluster.startNode(killed.node(), START_TIMEOUT, ready -> {});
-            step("restart", "node %d ready in %s, while writing goes on", killed.node(), Units.duration(since(begun)));
+            step(
+                    "restart",
+                    "node %d ready in %s, while writing continues",
+                    killed.node(),
+                    Units.duration(since(begun)));
             writing.get();
             return killed;
         } finally {
@@ -136,7 +140,7 @@ public final class Demo {
         }
     }
 
-    private void awaitAcknowledged(Writer writer, Future<?> writing) throws Exception {
+    private void awaitAcknowledged(DemoWriter writer, Future<?> writing) throws Exception {
         while (writer.acknowledged() < killAfter) {
             try {
                 writing.get(1, TimeUnit.MILLISECONDS);
@@ -147,12 +151,13 @@ public final class Demo {
         }
     }
 
-    private Killed killLeader(LocalCluster cluster, RaftlogClient client, Writer writer) throws Exception {
-        List<Topic.Partition> partitions = client.admin().listTopics().get(ANSWER_SECONDS, TimeUnit.SECONDS).stream()
-                .filter(found -> found.name().equals(topic))
-                .flatMap(found -> found.partitions().stream())
-                .toList();
-        int victim = partitions.stream()
+    private Killed killLeader(LocalCluster cluster, RaftlogClient client, DemoWriter writer) throws Exception {
+        List<Topic.Partition> partitions =
+                client.admin().listTopics().get(REQUEST_TIMEOUT_SECONDS, TimeUnit.SECONDS).stream()
+                        .filter(found -> found.name().equals(topic))
+                        .flatMap(found -> found.partitions().stream())
+                        .toList();
+        int target = partitions.stream()
                 .flatMap(partition -> partition.leader().stream().boxed())
                 .collect(Collectors.groupingBy(leader -> leader, Collectors.counting()))
                 .entrySet()
@@ -161,23 +166,24 @@ public final class Demo {
                 .map(led -> led.getKey())
                 .orElseThrow(() -> new IOException("no partition has a leader"));
         List<Integer> led = partitions.stream()
-                .filter(partition -> partition.leader().orElse(0) == victim)
+                .filter(partition -> partition.leader().orElse(0) == target)
                 .map(Topic.Partition::partition)
                 .toList();
         long acknowledged = writer.acknowledged();
         writer.gaps().killed();
-        cluster.kill(victim);
+        cluster.kill(target);
         step(
                 "kill -9",
                 "node %d after %s acknowledged; it led %s %s",
-                victim,
+                target,
                 Units.count(acknowledged),
                 led.size() == 1 ? "partition" : "partitions",
                 led.stream().map(String::valueOf).collect(Collectors.joining(",")));
-        return new Killed(victim, led);
+        return new Killed(target, led);
     }
 
-    private DemoResult result(int nodes, Writer writer, Killed killed, Duration writing, Duration reading, long read) {
+    private DemoResult result(
+            int nodes, DemoWriter writer, Killed killed, Duration writing, Duration reading, long read) {
         DemoAckGaps.Longest after = writer.gaps().afterKill();
         return new DemoResult(
                 source.description(),
@@ -231,11 +237,11 @@ public final class Demo {
     }
 
     private void step(String what, String format, Object... arguments) {
-        story.accept(String.format(Locale.ROOT, "  %-9s ", what) + String.format(Locale.ROOT, format, arguments));
+        progress.accept(String.format(Locale.ROOT, "  %-9s ", what) + String.format(Locale.ROOT, format, arguments));
     }
 
-    private void tell(String format, Object... arguments) {
-        story.accept(String.format(Locale.ROOT, format, arguments));
+    private void print(String format, Object... arguments) {
+        progress.accept(String.format(Locale.ROOT, format, arguments));
     }
 
     private static Duration since(long nanos) {

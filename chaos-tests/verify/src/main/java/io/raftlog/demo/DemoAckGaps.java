@@ -23,8 +23,8 @@ final class DemoAckGaps {
 
     /** @param nanos in {@link System#nanoTime()} */
     synchronized void acknowledged(int partition, long nanos) {
-        note(CLUSTER, nanos);
-        note(partition, nanos);
+        record(CLUSTER, nanos);
+        record(partition, nanos);
     }
 
     /** Gaps count as after the kill from now on, including the current one. */
@@ -40,10 +40,10 @@ final class DemoAckGaps {
         return longest(after);
     }
 
-    private void note(int place, long nanos) {
-        Long last = lastAck.put(place, nanos);
+    private void record(int key, long nanos) {
+        Long last = lastAck.put(key, nanos);
         if (last != null) {
-            (killed ? after : before).merge(place, nanos - last, Math::max);
+            (killed ? after : before).merge(key, nanos - last, Math::max);
         }
     }
 

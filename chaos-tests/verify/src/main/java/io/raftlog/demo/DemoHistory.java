@@ -27,7 +27,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records what was sent to a topic and read from it, in memory, for the checker: some hundred bytes per record. A
+ * Records what was sent to a topic and read from it, in memory, for the checker: a few hundred bytes per record. A
  * record has its id and a checksum in a header; with another key or value, it is unreadable for the checker.
  *
  * <p>Thread-safe.
@@ -51,18 +51,18 @@ final class DemoHistory {
 
     /** Must be called before the record is sent, in the order of sending. */
     void sending(DemoRecord record) {
-        EventPayload asked = EventPayload.of(new MicroOp.Send(partition(record), Value.of(record.id())));
-        add(record.id(), EventType.INVOKE, "send", asked, PRODUCER.with("prog", record.id()));
+        EventPayload request = EventPayload.of(new MicroOp.Send(partition(record), Value.of(record.id())));
+        add(record.id(), EventType.INVOKE, "send", request, PRODUCER.with("prog", record.id()));
     }
 
     void sent(DemoRecord record, long offset) {
-        EventPayload answered = EventPayload.of(new MicroOp.Sent(partition(record), offset, Value.of(record.id())));
-        add(record.id(), EventType.OK, "send", answered, Details.NONE);
+        EventPayload response = EventPayload.of(new MicroOp.Sent(partition(record), offset, Value.of(record.id())));
+        add(record.id(), EventType.OK, "send", response, Details.NONE);
     }
 
     void failed(DemoRecord record, Throwable failure) {
-        boolean never = Futures.cause(failure) instanceof RaftlogException known && known.definite();
-        add(record.id(), never ? EventType.FAIL : EventType.INFO, "send", EventPayload.NOTHING, Details.NONE);
+        boolean definite = Futures.cause(failure) instanceof RaftlogException known && known.definite();
+        add(record.id(), definite ? EventType.FAIL : EventType.INFO, "send", EventPayload.NOTHING, Details.NONE);
     }
 
     /** Reads the whole topic, and returns the number of records. */

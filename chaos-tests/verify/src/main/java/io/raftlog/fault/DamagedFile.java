@@ -24,7 +24,7 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
     /** The kind of damage. */
     public enum Damage {
         FLIPPED_BIT(FaultKind.BIT_ROT),
-        LOST_END(FaultKind.TRUNCATE);
+        TRUNCATION(FaultKind.TRUNCATE);
 
         private final FaultKind kind;
 
@@ -34,12 +34,12 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
     }
 
     /** Recent data may not be known to be on disk: its loss would look like that of a crash. */
-    private static final double OLDER_PART = 0.7;
+    private static final double DAMAGEABLE_FRACTION = 0.7;
 
-    private static final long LEAST_BYTES = 4 << 10;
+    private static final long MIN_FILE_BYTES = 4 << 10;
     private static final String LOG = ".log";
-    private static final Duration FOUND_WITHIN = Duration.ofSeconds(60);
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
+    private static final Duration REPAIR_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     @Override
     public FaultKind kind() {
@@ -50,28 +50,29 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
     public void inject(Testbed testbed) {
         testbed.kill(node);
         try {
-            var chance = new Random(seed);
+            var random = new Random(seed);
             List<Path> files = files(testbed.node(node).data());
             if (!files.isEmpty()) {
-                damage(files.get(chance.nextInt(files.size())), chance);
+                damage(files.get(random.nextInt(files.size())), random);
             }
         } catch (IOException e) {
             throw new UncheckedIOException("cannot damage a file of node " + node, e);
         }
     }
 
-    private void damage(Path file, Random chance) throws IOException {
+    private void damage(Path file, Random random) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-            long place = (long) (chance.nextDouble() * OLDER_PART * channel.size());
-            if (damage == Damage.LOST_END) {
-                channel.truncate(place);
+            long position = (long) (random.nextDouble() * DAMAGEABLE_FRACTION * channel.size());
+            if (damage == Damage.TRUNCATION) {
+                channel.truncate(position);
             } else {
                 long covered =
-                        file.toString().endsWith(LOG) ? BatchFile.read(channel).coveredAt(place) : place;
-                ByteBuffer one = ByteBuffer.allocate(1);
-                channel.read(one, covered);
-                one.put(0, (byte) (one.get(0) ^ 1 << chance.nextInt(Byte.SIZE))).flip();
-                channel.write(one, covered);
+                        file.toString().endsWith(LOG) ? BatchFile.read(channel).coveredAt(position) : position;
+                ByteBuffer flipped = ByteBuffer.allocate(1);
+                channel.read(flipped, covered);
+                flipped.put(0, (byte) (flipped.get(0) ^ 1 << random.nextInt(Byte.SIZE)))
+                        .flip();
+                channel.write(flipped, covered);
             }
         }
     }
@@ -87,7 +88,7 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
                             || file.getFileName().toString().startsWith("log_"))
                     .filter(file -> partitions.stream().anyMatch(file.toString()::contains))
                     .filter(Files::isRegularFile)
-                    .filter(file -> file.toFile().length() >= LEAST_BYTES)
+                    .filter(file -> file.toFile().length() >= MIN_FILE_BYTES)
                     .sorted()
                     .toList();
         }
@@ -97,39 +98,40 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
     public void heal(Testbed testbed) {
         testbed.startIfStopped(node);
         if (damage == Damage.FLIPPED_BIT) {
-            awaitWhole(testbed.node(node).data().resolve("partitions"));
+            awaitRepair(testbed.node(node).data().resolve("partitions"));
         }
     }
 
-    private void awaitWhole(Path partitions) {
-        long deadline = System.nanoTime() + FOUND_WITHIN.toNanos();
-        while (!isWhole(partitions)) {
+    private void awaitRepair(Path partitions) {
+        long deadline = System.nanoTime() + REPAIR_TIMEOUT.toNanos();
+        while (!isIntact(partitions)) {
             if (System.nanoTime() - deadline > 0) {
-                throw new IllegalStateException("node " + node
-                        + " has not replaced the replica with a changed bit after " + FOUND_WITHIN.toSeconds() + " s");
+                throw new IllegalStateException(
+                        "node " + node + " has not replaced the replica with a flipped bit after "
+                                + REPAIR_TIMEOUT.toSeconds() + " s");
             }
-            LockSupport.parkNanos(LOOK_AGAIN.toNanos());
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
     }
 
-    private static boolean isWhole(Path partitions) {
+    private static boolean isIntact(Path partitions) {
         try (Stream<Path> all = Files.walk(partitions)) {
             for (Path file : all.filter(each -> each.getFileName().toString().endsWith(LOG))
                     .toList()) {
                 try (FileChannel channel = FileChannel.open(file)) {
-                    if (!BatchFile.read(channel).isWhole()) {
+                    if (!BatchFile.read(channel).isIntact()) {
                         return false;
                     }
                 }
             }
             return true;
-        } catch (IOException | UncheckedIOException replacedJustNow) {
+        } catch (IOException | UncheckedIOException beingReplaced) {
             return false;
         }
     }
 
     @Override
     public String description() {
-        return "a log file of node " + node + " with " + (damage == Damage.LOST_END ? "its end gone" : "a bit changed");
+        return "a log file of node " + node + (damage == Damage.TRUNCATION ? " truncated" : " with a flipped bit");
     }
 }

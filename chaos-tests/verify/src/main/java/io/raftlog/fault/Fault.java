@@ -6,7 +6,7 @@ import java.util.Set;
  * A fault that can be injected into a cluster and healed. It names its nodes, so that a caller that injects several can
  * spare a majority.
  *
- * <p>Immutable: healing looks at the cluster to see what is necessary.
+ * <p>Immutable: healing inspects the cluster to find out what is necessary.
  */
 public interface Fault {
     FaultKind kind();

@@ -24,7 +24,7 @@ public enum FaultKind {
     ROLLING("rolling"),
     /** A network partition between a node and the others. */
     CUT("cut"),
-    /** A network partition in one direction: the node is not heard, or does not hear. */
+    /** A network partition in one direction: the node cannot send, or cannot receive. */
     ONE_WAY("one-way"),
     /** Delays every byte from and to a node. */
     SLOW("slow"),
@@ -35,7 +35,7 @@ public enum FaultKind {
     /** Closes connections in one direction and leaves them open in the other. */
     HALF_CLOSE("half-close"),
     /** Disconnects a node from the network, for clients, too. */
-    UNPLUG("unplug", Need.CABLES),
+    UNPLUG("unplug", Requirement.CABLES),
     /** Flips a bit in a log file while the node is down. */
     BIT_ROT("bit-rot"),
     /** Truncates a log file while the node is down. */
@@ -43,20 +43,20 @@ public enum FaultKind {
     /** Deletes everything that a node has stored. */
     WIPE("wipe"),
     /** Makes an fsync fail. */
-    FSYNC("fsync", Need.TRACING),
+    FSYNC("fsync", Requirement.TRACING),
     /** Delays every fsync. */
-    SLOW_DISK("slow-disk", Need.TRACING),
+    SLOW_DISK("slow-disk", Requirement.TRACING),
     /** Fills a disk. */
-    DISK_FULL("disk-full", Need.DISKS),
+    DISK_FULL("disk-full", Requirement.DISKS),
     /** Cuts a node's power: data that was not synced is lost. */
-    POWER("power", Need.DISKS),
+    POWER("power", Requirement.DISKS),
     /** Changes the clock of a node. */
-    CLOCK("clock", Need.CLOCKS),
+    CLOCK("clock", Requirement.CLOCKS),
     /** Moves a replica from one node to another. */
-    MOVE("move", Need.SPARE_NODE);
+    MOVE("move", Requirement.SPARE_NODE);
 
-    /** What some machines or clusters do not have. */
-    private enum Need {
+    /** What a fault needs of the machine or the cluster. */
+    private enum Requirement {
         NOTHING,
         TRACING,
         DISKS,
@@ -66,15 +66,15 @@ public enum FaultKind {
     }
 
     private final String label;
-    private final Need need;
+    private final Requirement requirement;
 
     FaultKind(String label) {
-        this(label, Need.NOTHING);
+        this(label, Requirement.NOTHING);
     }
 
-    FaultKind(String label, Need need) {
+    FaultKind(String label, Requirement requirement) {
         this.label = label;
-        this.need = need;
+        this.requirement = requirement;
     }
 
     /** @throws IllegalArgumentException naming the kinds that exist */
@@ -90,9 +90,12 @@ public enum FaultKind {
         return label;
     }
 
-    /** Why this machine or user cannot inject it, in any cluster; empty if it is possible. May have to try. */
+    /**
+     * Why this machine or user cannot inject it, in any cluster; empty if it is possible. The first call may run a
+     * probe.
+     */
     public Optional<String> unavailable() {
-        return switch (need) {
+        return switch (requirement) {
             case NOTHING, SPARE_NODE -> Optional.empty();
             case TRACING -> SystemCallFault.unavailable();
             case DISKS -> LoopDisk.unavailable();
@@ -103,21 +106,21 @@ public enum FaultKind {
 
     /** Whether the nodes need disks of their own. */
     public boolean needsDisks() {
-        return need == Need.DISKS;
+        return requirement == Requirement.DISKS;
     }
 
     /** Whether the nodes need clocks of their own. */
     public boolean needsClocks() {
-        return need == Need.CLOCKS;
+        return requirement == Requirement.CLOCKS;
     }
 
     /** Whether there must be a node without a replica of some partition. */
     public boolean needsSpareNode() {
-        return need == Need.SPARE_NODE;
+        return requirement == Requirement.SPARE_NODE;
     }
 
     /** Whether the nodes need networks of their own. */
     public boolean needsCables() {
-        return need == Need.CABLES;
+        return requirement == Requirement.CABLES;
     }
 }

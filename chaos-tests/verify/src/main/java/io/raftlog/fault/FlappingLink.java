@@ -5,7 +5,7 @@ import io.raftlog.tools.proxy.Passage;
 import java.time.Duration;
 
 /** Cuts and restores the links of a node repeatedly until healed. */
-public record FlappingLink(int node, Passage passage, Duration cutFor, Duration wholeFor) implements NodeFault {
+public record FlappingLink(int node, Passage passage, Duration cutFor, Duration connectedFor) implements NodeFault {
     @Override
     public FaultKind kind() {
         return FaultKind.FLAP;
@@ -18,7 +18,7 @@ public record FlappingLink(int node, Passage passage, Duration cutFor, Duration 
                         testbed.linksOf(node),
                         new LinkCondition(passage, Duration.ZERO, Duration.ZERO),
                         cutFor,
-                        wholeFor);
+                        connectedFor);
     }
 
     @Override
@@ -29,6 +29,6 @@ public record FlappingLink(int node, Passage passage, Duration cutFor, Duration 
     @Override
     public String description() {
         return "node " + node + " cut off for " + cutFor.toMillis() + " of every "
-                + cutFor.plus(wholeFor).toMillis() + " ms";
+                + cutFor.plus(connectedFor).toMillis() + " ms";
     }
 }

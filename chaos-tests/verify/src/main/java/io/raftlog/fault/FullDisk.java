@@ -21,11 +21,11 @@ public record FullDisk(int node, long freeBytes) implements NodeFault {
     public void heal(Testbed testbed) {
         LoopDisk disk = testbed.disks().of(node);
         disk.empty();
-        testbed.startOnMendedDisk(node);
+        testbed.startAfterDiskRepair(node);
     }
 
     @Override
     public String description() {
-        return "the disk of node " + node + " full but for " + (freeBytes >> 20) + " MiB";
+        return "the disk of node " + node + " full, " + (freeBytes >> 20) + " MiB free";
     }
 }

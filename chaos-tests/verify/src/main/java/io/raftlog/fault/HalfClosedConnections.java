@@ -27,6 +27,6 @@ public record HalfClosedConnections(int node) implements NodeFault {
 
     @Override
     public String description() {
-        return "every connection of node " + node + " closed for what it sends";
+        return "every connection of node " + node + " half-closed";
     }
 }

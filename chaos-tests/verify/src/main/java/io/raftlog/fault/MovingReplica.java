@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
  * whose members are changing. Needs more nodes than a partition has replicas. Healing waits for the end of the move, or
  * cancels it.
  *
- * @param calledOff whether healing cancels the move if it is not finished
+ * @param cancelled whether healing cancels the move if it is not finished
  * @param seed selects the partition and the other node
  */
-public record MovingReplica(int node, boolean calledOff, long seed) implements NodeFault {
-    private static final int ANSWER_SECONDS = 30;
+public record MovingReplica(int node, boolean cancelled, long seed) implements NodeFault {
+    private static final int REQUEST_TIMEOUT_SECONDS = 30;
 
     @Override
     public FaultKind kind() {
@@ -40,66 +40,66 @@ public record MovingReplica(int node, boolean calledOff, long seed) implements N
 
     @Override
     public void inject(Testbed testbed) {
-        var chance = new Random(seed);
+        var random = new Random(seed);
         while (true) {
             try {
-                move(testbed, chance);
+                move(testbed, random);
                 return;
             } catch (IllegalStateException e) {
                 // Clients may delete the topic after it was chosen.
                 if (!(e.getCause() instanceof ExecutionException failure
-                        && failure.getCause() instanceof RefusedException refused
-                        && refused.code() == ErrorCode.UNKNOWN_TOPIC)) {
+                        && failure.getCause() instanceof RefusedException refusal
+                        && refusal.code() == ErrorCode.UNKNOWN_TOPIC)) {
                     throw e;
                 }
             }
         }
     }
 
-    private void move(Testbed testbed, Random chance) {
+    private void move(Testbed testbed, Random random) {
         try (RaftlogClient client = RaftlogClient.connect(testbed.cluster().clientConfig())) {
-            List<ReplicaTarget> possible = answer(client.admin().listTopics()).stream()
+            List<ReplicaTarget> possible = await(client.admin().listTopics()).stream()
                     .flatMap(topic -> topic.partitions().stream()
                             .filter(partition -> partition.replicas().size()
                                     < testbed.nodes().size())
-                            .map(partition -> target(topic, partition, testbed.nodes(), chance)))
+                            .map(partition -> target(topic, partition, testbed.nodes(), random)))
                     .toList();
             if (possible.isEmpty()) {
                 throw new IllegalStateException("no replica can move: each partition has one on every node");
             }
-            answer(client.admin()
+            await(client.admin()
                     .placement()
-                    .move(List.of(possible.get(chance.nextInt(possible.size()))), ChangeMode.APPLY));
+                    .move(List.of(possible.get(random.nextInt(possible.size()))), ChangeMode.APPLY));
         }
     }
 
-    private ReplicaTarget target(Topic topic, Topic.Partition partition, Set<Integer> nodes, Random chance) {
+    private ReplicaTarget target(Topic topic, Topic.Partition partition, Set<Integer> nodes, Random random) {
         List<Integer> replicas = new ArrayList<>(partition.replicas());
         if (replicas.contains(node)) {
             Set<Integer> spare = new TreeSet<>(nodes);
             spare.removeAll(replicas);
-            replicas.set(replicas.indexOf(node), List.copyOf(spare).get(chance.nextInt(spare.size())));
+            replicas.set(replicas.indexOf(node), List.copyOf(spare).get(random.nextInt(spare.size())));
         } else {
-            replicas.set(chance.nextInt(replicas.size()), node);
+            replicas.set(random.nextInt(replicas.size()), node);
         }
         return new ReplicaTarget(new TopicPartition(topic.name(), partition.partition()), replicas);
     }
 
     @Override
     public void heal(Testbed testbed) {
-        if (!calledOff) {
+        if (!cancelled) {
             return;
         }
         try (RaftlogClient client = RaftlogClient.connect(testbed.cluster().clientConfig())) {
             Placement placement = client.admin().placement();
-            for (ReplicaMove move : answer(placement.describe()).moves()) {
+            for (ReplicaMove move : await(placement.describe()).moves()) {
                 // If it is too late to cancel the move, its end is waited for.
-                answer(placement.cancelMove(move.partition()).exceptionally(MovingReplica::refused));
+                await(placement.cancelMove(move.partition()).exceptionally(MovingReplica::ignoreRefusal));
             }
         }
     }
 
-    private static @Nullable Void refused(Throwable failure) {
+    private static @Nullable Void ignoreRefusal(Throwable failure) {
         Throwable cause = Futures.cause(failure);
         if (cause instanceof RefusedException) {
             return null;
@@ -107,9 +107,9 @@ public record MovingReplica(int node, boolean calledOff, long seed) implements N
         throw new CompletionException(cause);
     }
 
-    private static <T> T answer(CompletableFuture<T> answer) {
+    private static <T> T await(CompletableFuture<T> response) {
         try {
-            return answer.get(ANSWER_SECONDS, TimeUnit.SECONDS);
+            return response.get(REQUEST_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted", e);
@@ -120,6 +120,6 @@ public record MovingReplica(int node, boolean calledOff, long seed) implements N
 
     @Override
     public String description() {
-        return "a replica moving to or from node " + node + (calledOff ? ", then cancelled" : "");
+        return "a replica moving to or from node " + node + (cancelled ? ", then cancelled" : "");
     }
 }

@@ -13,7 +13,7 @@ import java.util.Locale;
 public record NetworkPartition(int node, Passage passage) implements NodeFault {
     public NetworkPartition {
         if (passage == Passage.OPEN) {
-            throw new IllegalArgumentException("a cut that lets everything pass");
+            throw new IllegalArgumentException("a network partition cannot have an open link");
         }
     }
 

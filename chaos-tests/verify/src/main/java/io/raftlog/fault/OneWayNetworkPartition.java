@@ -9,18 +9,18 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Cuts the links between a node and the others in one direction. */
-public record OneWayNetworkPartition(int node, Way way, Passage passage) implements NodeFault {
+public record OneWayNetworkPartition(int node, BlockedDirection blocked, Passage passage) implements NodeFault {
     /** The direction that is cut. */
-    public enum Way {
+    public enum BlockedDirection {
         /** The others do not receive what the node sends. */
-        MUTE,
+        OUTBOUND,
         /** The node does not receive what the others send. */
-        DEAF
+        INBOUND
     }
 
     public OneWayNetworkPartition {
         if (passage == Passage.OPEN) {
-            throw new IllegalArgumentException("a cut that lets everything pass");
+            throw new IllegalArgumentException("a network partition cannot have an open link");
         }
     }
 
@@ -42,13 +42,13 @@ public record OneWayNetworkPartition(int node, Way way, Passage passage) impleme
     private Set<Direction> directions(Testbed testbed) {
         return testbed.othersThan(node).stream()
                 .map(other -> new Direction(node, other))
-                .map(out -> way == Way.MUTE ? out : out.reversed())
+                .map(out -> blocked == BlockedDirection.OUTBOUND ? out : out.reversed())
                 .collect(Collectors.toSet());
     }
 
     @Override
     public String description() {
-        return "node " + node + " " + way.name().toLowerCase(Locale.ROOT) + ", bytes "
-                + passage.name().toLowerCase(Locale.ROOT);
+        return "node " + node + " " + (blocked == BlockedDirection.OUTBOUND ? "cannot send" : "cannot receive")
+                + ", bytes " + passage.name().toLowerCase(Locale.ROOT);
     }
 }

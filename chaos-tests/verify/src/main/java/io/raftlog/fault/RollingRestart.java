@@ -5,8 +5,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A graceful stop and start of one node after the other, as in an upgrade. The next one follows as soon as the last one
- * serves again. In a test of upgrades each one comes back in the other version.
+ * A graceful stop and start of one node after the other, as in an upgrade. Each restart begins when the previous node
+ * serves again. In an upgrade test, each node restarts with the other version.
  */
 public record RollingRestart(List<Integer> order) implements Fault {
     public RollingRestart {
@@ -35,7 +35,7 @@ public record RollingRestart(List<Integer> order) implements Fault {
 
     @Override
     public void inject(Testbed testbed) {
-        order.forEach(testbed::restartInTurn);
+        order.forEach(testbed::restartInOtherVersion);
     }
 
     @Override

@@ -11,16 +11,16 @@ public record SlowDisk(int node, Duration delay) implements NodeFault {
 
     @Override
     public void inject(Testbed testbed) {
-        testbed.failCalls(node, "fsync,fdatasync:delay_enter=" + delay.toNanos() / 1_000);
+        testbed.injectSyscallFault(node, "fsync,fdatasync:delay_enter=" + delay.toNanos() / 1_000);
     }
 
     @Override
     public void heal(Testbed testbed) {
-        testbed.leaveCallsAlone(node);
+        testbed.removeSyscallFault(node);
     }
 
     @Override
     public String description() {
-        return "every force of node " + node + " " + delay.toMillis() + " ms longer";
+        return "every fsync of node " + node + " delayed by " + delay.toMillis() + " ms";
     }
 }

@@ -22,7 +22,7 @@ public record SlowLink(int node, Duration delay, Duration jitter) implements Nod
 
     @Override
     public String description() {
-        return "node " + node + " " + delay.toMillis() + " to "
-                + delay.plus(jitter).toMillis() + " ms away";
+        return "node " + node + " delayed by " + delay.toMillis() + " to "
+                + delay.plus(jitter).toMillis() + " ms";
     }
 }

@@ -30,8 +30,8 @@ import java.util.stream.Collectors;
 public final class Testbed implements AutoCloseable {
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
-    private static final Duration STOP_PATIENCE = Duration.ofSeconds(5);
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(50);
+    private static final Duration HALT_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
     private static final long DISK_BYTES = 1L << 30;
 
     private final LocalCluster cluster;
@@ -57,7 +57,7 @@ public final class Testbed implements AutoCloseable {
         return of(cluster, seed, NodeDisks.NONE, NodeCables.NONE);
     }
 
-    /** Like {@link #of}, for nodes that run at the ends of these cables. The testbed closes the cables. */
+    /** Like {@link #of}, for nodes in the network namespaces of these cables. The testbed closes the cables. */
     public static Testbed withCables(LocalCluster cluster, long seed, NodeCables cables) {
         return of(cluster, seed, NodeDisks.NONE, cables);
     }
@@ -126,26 +126,25 @@ public final class Testbed implements AutoCloseable {
 
     /**
      * Starts a node whose disk was broken and is repaired. The node may be about to stop itself, so waits a little for
-     * that. Repeated disk failures would keep the node down, so it is told that the disk was repaired, as an operator
-     * would do.
+     * that. Repeated disk failures would keep the node down, so its halt notes are cleared, as an operator would do.
      */
-    void startOnMendedDisk(int node) {
+    void startAfterDiskRepair(int node) {
         awaitStop(node);
         if (node(node).state() == NodeState.STOPPED) {
             try {
                 HaltNotes.forget(node(node).data());
             } catch (IOException e) {
-                throw new UncheckedIOException("cannot have node " + node + " forget that its disk was broken", e);
+                throw new UncheckedIOException("cannot clear the halt notes of node " + node, e);
             }
         }
         startIfStopped(node);
     }
 
     private void awaitStop(int node) {
-        long until = System.nanoTime() + STOP_PATIENCE.toNanos();
+        long until = System.nanoTime() + HALT_TIMEOUT.toNanos();
         try {
             while (node(node).state() != NodeState.STOPPED && System.nanoTime() - until < 0) {
-                Thread.sleep(LOOK_AGAIN.toMillis());
+                Thread.sleep(POLL_INTERVAL.toMillis());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -161,8 +160,8 @@ public final class Testbed implements AutoCloseable {
     }
 
     /** Gives the nodes adjustable clocks, from their next start on. */
-    public void fitClocks() {
-        clocks = NodeClocks.fittedTo(cluster.nodes().stream()
+    public void installClocks() {
+        clocks = NodeClocks.install(cluster.nodes().stream()
                 .collect(Collectors.toMap(NodeReport::id, node -> cluster.preloadOf(node.id()))));
     }
 
@@ -170,25 +169,25 @@ public final class Testbed implements AutoCloseable {
         return clocks;
     }
 
-    /** Makes system calls of the node's process fail or take longer, until {@link #leaveCallsAlone}. */
-    void failCalls(int node, String fault) {
+    /** Makes system calls of the node's process fail or take longer, until {@link #removeSyscallFault}. */
+    void injectSyscallFault(int node, String fault) {
         node(node).pid().ifPresent(pid -> callFaults.put(node, SystemCallFault.inject(pid, fault)));
     }
 
-    void leaveCallsAlone(int node) {
+    void removeSyscallFault(int node) {
         SystemCallFault fault = callFaults.remove(node);
         if (fault != null) {
             fault.close();
         }
     }
 
-    /** From now on each rolling restart changes the nodes to this distribution, and those that run it to this version. */
-    public void swapWith(Path distribution) {
+    /** Makes each rolling restart switch the nodes between this version and the given distribution. */
+    public void setOtherVersion(Path distribution) {
         otherVersion = Optional.of(distribution);
     }
 
     /** Restarts a node, in the other version if there is one. */
-    void restartInTurn(int node) {
+    void restartInOtherVersion(int node) {
         otherVersion.ifPresent(
                 other -> cluster.run(node, cluster.runsThisVersion(node) ? otherVersion : Optional.empty()));
         restart(node);
@@ -203,7 +202,7 @@ public final class Testbed implements AutoCloseable {
         network.healAll();
         cables.plugAll();
         clocks.reset();
-        nodes().forEach(this::leaveCallsAlone);
+        nodes().forEach(this::removeSyscallFault);
         disks.all().forEach(LoopDisk::empty);
         cluster.resumeAll();
         cluster.start(START_TIMEOUT, ready -> {});
@@ -225,7 +224,7 @@ public final class Testbed implements AutoCloseable {
         disks.delete();
     }
 
-    /** Nodes with disks or networks of their own are stopped. */
+    /** Stops the nodes if they have their own disks or networks, and removes those. */
     @Override
     public void close() {
         closeAfter(() -> {
@@ -240,7 +239,7 @@ public final class Testbed implements AutoCloseable {
         try (network;
                 cables;
                 disks) {
-            nodes().forEach(this::leaveCallsAlone);
+            nodes().forEach(this::removeSyscallFault);
             ending.run();
         }
     }

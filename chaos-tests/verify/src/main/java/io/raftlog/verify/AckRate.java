@@ -24,7 +24,7 @@ final class AckRate {
     private final List<Second> seconds = new ArrayList<>();
     private long lastNanos;
     private long longestGapNanos;
-    private boolean any;
+    private boolean started;
 
     AckRate(long beganNanos) {
         this.beganNanos = beganNanos;
@@ -33,21 +33,21 @@ final class AckRate {
     synchronized void acknowledged(long nanos) {
         Second now = at(nanos);
         put(nanos, new Second(now.acknowledged() + 1, now.unknown()));
-        if (any) {
+        if (started) {
             longestGapNanos = Math.max(longestGapNanos, nanos - lastNanos);
         }
-        any = true;
+        started = true;
         lastNanos = nanos;
     }
 
-    synchronized void doubtful(long nanos) {
+    synchronized void unknownOutcome(long nanos) {
         Second now = at(nanos);
         put(nanos, new Second(now.acknowledged(), now.unknown() + 1));
     }
 
     /** A valid send ended without an acknowledgement. */
     synchronized void unacknowledged(long nanos) {
-        if (any) {
+        if (started) {
             longestGapNanos = Math.max(longestGapNanos, nanos - lastNanos);
         }
     }

@@ -7,40 +7,40 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Counts what one workload has done, and knows how much is too little: a checker finds nothing in a workload that was
- * idle.
+ * Counts what one workload has done, and reports counts that are too low: the checker finds nothing in an idle
+ * workload.
  *
  * <p>Thread-safe.
  */
 public final class Activity {
     /** Several times as long as a fault with its recovery. */
-    private static final Duration USUAL_PERIOD = Duration.ofMinutes(3);
+    private static final Duration DEFAULT_PERIOD = Duration.ofMinutes(3);
 
-    /** Once in each period, and {@code least} times in any run. */
-    private record Requirement(Duration period, long least) {}
+    /** Requires one occurrence per period, and at least {@code minimum} in any run. */
+    private record Requirement(Duration period, long minimum) {}
 
     private final Map<String, Long> counts = new LinkedHashMap<>();
     private final Map<String, Requirement> requirements = new LinkedHashMap<>();
 
-    /** This must happen in every run, and more often in a long one. */
-    public synchronized Activity require(String what) {
-        requirements.put(what, new Requirement(USUAL_PERIOD, 1));
-        add(what, 0);
+    /** Requires one occurrence in any run, and more in a long one. */
+    public synchronized Activity require(String counter) {
+        requirements.put(counter, new Requirement(DEFAULT_PERIOD, 1));
+        add(counter, 0);
         return this;
     }
 
-    /** This must happen once for each whole period of a run; a shorter run may lack it. */
-    public synchronized Activity requireEvery(Duration period, String what) {
-        requirements.put(what, new Requirement(period, 0));
-        add(what, 0);
+    /** Requires one occurrence per full period; a shorter run needs none. */
+    public synchronized Activity requireEvery(Duration period, String counter) {
+        requirements.put(counter, new Requirement(period, 0));
+        add(counter, 0);
         return this;
     }
 
-    public synchronized void add(String what, long count) {
-        counts.merge(what, count, Long::sum);
+    public synchronized void add(String counter, long count) {
+        counts.merge(counter, count, Long::sum);
     }
 
-    /** In the order in which they were first named. */
+    /** All counters, in the order of their creation. */
     synchronized Map<String, Long> counts() {
         return new LinkedHashMap<>(counts);
     }
@@ -48,11 +48,11 @@ public final class Activity {
     /** What happened too rarely for a run of this duration, as text. */
     synchronized List<String> shortfalls(Duration run) {
         List<String> shortfalls = new ArrayList<>();
-        requirements.forEach((what, required) -> {
-            long least = Math.max(required.least(), run.dividedBy(required.period()));
-            long count = counts.getOrDefault(what, 0L);
-            if (count < least) {
-                shortfalls.add(count + " " + what + ", fewer than " + least);
+        requirements.forEach((counter, required) -> {
+            long minimum = Math.max(required.minimum(), run.dividedBy(required.period()));
+            long count = counts.getOrDefault(counter, 0L);
+            if (count < minimum) {
+                shortfalls.add(count + " " + counter + ", fewer than " + minimum);
             }
         });
         return shortfalls;

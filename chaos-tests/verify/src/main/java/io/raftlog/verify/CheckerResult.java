@@ -32,14 +32,14 @@ import java.util.stream.Collectors;
 record CheckerResult(String verdict, Map<String, Long> anomalies, List<String> examples) {
     /**
      * The limit while a majority is healthy: two elections by Raft's timeouts, which failover elections normally avoid,
-     * and some reserve.
+     * plus a margin.
      */
-    private static final Duration LONGEST_GAP = Duration.ofSeconds(15);
+    private static final Duration MAX_GAP = Duration.ofSeconds(15);
 
-    private static final int EXAMPLES_EACH = 3;
+    private static final int MAX_EXAMPLES = 3;
 
     /** Errors that clients must never get, however bad the network is. */
-    private static final Set<ErrorCode> NEVER = Set.of(
+    private static final Set<ErrorCode> FORBIDDEN_ERRORS = Set.of(
             ErrorCode.INTERNAL,
             ErrorCode.INVALID_REQUEST,
             ErrorCode.OFFSET_OUT_OF_RANGE,
@@ -62,7 +62,7 @@ record CheckerResult(String verdict, Map<String, Long> anomalies, List<String> e
         for (Verdict.Case found : verdict.cases()) {
             anomalies.put(found.anomaly().label(), found.count());
             found.examples().stream()
-                    .limit(EXAMPLES_EACH)
+                    .limit(MAX_EXAMPLES)
                     .map(CheckerResult::text)
                     .forEach(examples::add);
         }
@@ -77,9 +77,9 @@ record CheckerResult(String verdict, Map<String, Long> anomalies, List<String> e
      */
     static String config(String group) {
         Map<String, Object> config = new LinkedHashMap<>();
-        config.put("max_gap", LONGEST_GAP.toNanos());
+        config.put("max_gap", MAX_GAP.toNanos());
         config.put("group_check", group);
-        config.put("known_errors", names(code -> !NEVER.contains(code)));
+        config.put("known_errors", names(code -> !FORBIDDEN_ERRORS.contains(code)));
         config.put("unavailable_errors", names(ErrorCode::retriable));
         return Json.indented(config);
     }

@@ -10,50 +10,50 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * What a run needs of a client library. Failures are {@link io.raftlog.client.error.RaftlogException}s, whichever library it
- * is: the history has their codes, and whether the operation may have had an effect.
+ * What a run needs of a client library. Failures are {@link io.raftlog.client.error.RaftlogException}s, with any
+ * library: the history has their codes, and whether the operation may have had an effect.
  *
- * <p>Thread-safe. Whatever it opens has connections of its own, and is confined to one thread.
+ * <p>Thread-safe. Each producer and consumer has its own connections, and is confined to one thread.
  */
 public interface ClientLibrary extends Processor {
     /** How long a sender waits for more records of a batch. */
     Duration LINGER = Duration.ofMillis(2);
 
     /**
-     * @param deliveryTimeout after which an unanswered record fails
+     * @param deliveryTimeout after which an unacknowledged record fails
      * @param maxBlock how long a call of {@code send} may block
      */
     RecordSender sender(Duration deliveryTimeout, Duration maxBlock);
 
-    /** For partitions that it is told. */
+    /** A consumer with manually assigned partitions. */
     RecordReader reader();
 
-    /** A member of a consumer group, from its first poll on. It commits only when it is told to. */
+    /** A member of a consumer group, from its first poll on. It does not commit automatically. */
     RecordReader member(String group, String topic, RebalanceListener listener);
 
     /**
-     * Makes producers of transactions of their transactional id, the latest of which fences the others. Empty if the library leaves
-     * transactions to members of groups.
+     * A factory of transactional producers by transactional id; a new producer fences the earlier ones. Empty if the
+     * library has transactions only for group members.
      */
     Optional<Function<String, TransactionalSender>> transactionalSenders();
 
-    /** Clients for what only this library can do. Their topics and groups have names of {@link WorkloadPlan#ownName}. */
-    default List<Client> ownWorkloads(WorkloadPlan plan, Journal journal, Stop stop) {
+    /** Workloads that only this library supports. Their topics and groups are named by {@link WorkloadPlan#ownName}. */
+    default List<WorkloadClient> ownWorkloads(WorkloadPlan plan, Journal journal, StopSignal stop) {
         return List.of();
     }
 
-    /** For the topics of one run. */
+    /** A health check for the topics of a run. */
     ClusterHealth health(WorkloadPlan workload);
 
-    /** How many nodes the cluster has. */
+    /** The number of nodes in the cluster. */
     int nodes() throws IOException;
 
-    /** Without retention, which would look like loss. */
+    /** Creates the topic without retention, which would look like data loss. */
     void createTopic(WorkloadPlan workload) throws IOException;
 
     /** Deletes the topics and groups of a run. */
     void delete(WorkloadPlan workload) throws IOException;
 
-    /** What the group of a run has committed. */
+    /** The committed offsets of a run's group. */
     Map<TopicPartition, Long> committed(WorkloadPlan workload) throws IOException;
 }

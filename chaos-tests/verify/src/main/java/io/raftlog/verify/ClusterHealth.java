@@ -2,7 +2,7 @@ package io.raftlog.verify;
 
 import java.util.List;
 
-/** Confined to one thread. */
+/** Checks whether a cluster has recovered. Confined to one thread. */
 public interface ClusterHealth extends AutoCloseable {
     /**
      * What has not recovered yet; empty if everything has.

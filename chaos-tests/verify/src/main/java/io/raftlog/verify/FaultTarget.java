@@ -1,6 +1,6 @@
 package io.raftlog.verify;
 
-/** The node to hit with a fault. Which one that is, is decided when the fault is injected. */
+/** The node to hit with a fault. It is chosen when the fault starts. */
 public enum FaultTarget {
     /** The leader of the first partition. */
     LEADER,

@@ -3,27 +3,27 @@ package io.raftlog.verify;
 import java.util.Random;
 
 /**
- * A series of consumer group members, each for a while.
+ * Runs short-lived members of a consumer group, one after the other.
  *
  * <p>Confined to its thread.
  */
-final class GroupWorkload implements Client {
-    private static final int MOST_POLLS = 80;
+final class GroupWorkload implements WorkloadClient {
+    private static final int MAX_POLLS = 80;
 
     private final int number;
     private final ClientLibrary clients;
     private final WorkloadPlan plan;
     private final Journal journal;
-    private final Stop stop;
-    private final Random chance;
+    private final StopSignal stop;
+    private final Random random;
 
-    GroupWorkload(int number, ClientLibrary clients, WorkloadPlan plan, Journal journal, Stop stop) {
+    GroupWorkload(int number, ClientLibrary clients, WorkloadPlan plan, Journal journal, StopSignal stop) {
         this.number = number;
         this.clients = clients;
         this.plan = plan;
         this.journal = journal;
         this.stop = stop;
-        this.chance = new Random(plan.seed() * 41 + number);
+        this.random = new Random(plan.seed() * 41 + number);
     }
 
     @Override
@@ -32,11 +32,11 @@ final class GroupWorkload implements Client {
     }
 
     @Override
-    public void life() {
+    public void run() {
         try (GroupWorkloadMember membership = new GroupWorkloadMember(clients, plan, journal)) {
-            int polls = 1 + chance.nextInt(MOST_POLLS);
+            int polls = 1 + random.nextInt(MAX_POLLS);
             for (int i = 0; i < polls && !stop.requested(); i++) {
-                if (!membership.poll() || !membership.commit() || !membership.askCommitted()) {
+                if (!membership.poll() || !membership.commit() || !membership.fetchCommitted()) {
                     return;
                 }
             }

@@ -16,49 +16,49 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * One group member, from joining to leaving. It commits the records that it was given, and reads committed offsets. It
- * is two processes of the history, one that polls, and one that joins, leaves and commits, because partitions are
+ * One group member, from joining to leaving. It commits the records that it has received, and reads committed offsets.
+ * It is two processes of the history, one that polls, and one that joins, leaves and commits, because partitions are
  * assigned and revoked during a poll.
  *
  * <p>Confined to one thread.
  */
 final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
-    private static final Duration POLL = Duration.ofMillis(200);
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
     private final String group;
     private final Journal journal;
-    private final long polling;
-    private final long belonging;
+    private final long pollProcess;
+    private final long memberProcess;
     private final RecordReader reader;
-    /** For each partition that is held and had records since the last commit: the offset after the last one. */
+    /** For each partition that is owned and had records since the last commit: the offset after the last one. */
     private final Map<TopicPartition, Long> uncommitted = new HashMap<>();
 
-    private final Set<TopicPartition> held = new HashSet<>();
-    private final Set<String> moved = new TreeSet<>();
+    private final Set<TopicPartition> owned = new HashSet<>();
+    private final Set<String> rebalanced = new TreeSet<>();
 
     GroupWorkloadMember(ClientLibrary clients, WorkloadPlan plan, Journal journal) {
         this.group = plan.group();
         this.journal = journal;
-        this.polling = journal.newProcess();
-        this.belonging = journal.newProcess();
+        this.pollProcess = journal.newProcess();
+        this.memberProcess = journal.newProcess();
         this.reader = clients.member(group, plan.topic(), this);
     }
 
     /** Returns whether the process may continue, like the methods below. */
     boolean poll() {
-        moved.clear();
-        journal.recorder().invoke(polling, "poll", Journal.polling(), group());
+        rebalanced.clear();
+        journal.recorder().invoke(pollProcess, "poll", Journal.polling(), group());
         try {
-            List<ReadRecord> records = reader.poll(POLL);
+            List<ReadRecord> records = reader.poll(POLL_TIMEOUT);
             for (ReadRecord record : records) {
                 uncommitted.put(record.topicPartition(), record.offset() + 1);
             }
-            Details details = moved.isEmpty() ? group() : group().with("rebalance", List.copyOf(moved));
-            journal.recorder().ok(polling, "poll", Journal.polled(records), details);
-            journal.tally().succeeded(records.size());
+            Details details = rebalanced.isEmpty() ? group() : group().with("rebalance", List.copyOf(rebalanced));
+            journal.recorder().ok(pollProcess, "poll", Journal.polled(records), details);
+            journal.counters().succeeded(records.size());
             return true;
         } catch (RaftlogException e) {
-            return !journal.failed(polling, "poll", Journal.polling(), group(), e);
+            return !journal.failed(pollProcess, "poll", Journal.polling(), group(), e);
         }
     }
 
@@ -66,15 +66,15 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
     boolean commit() {
         for (TopicPartition partition : List.copyOf(uncommitted.keySet())) {
             Map<TopicPartition, Long> next = Map.of(partition, uncommitted.remove(partition));
-            EventPayload asked = Journal.offsets(next);
+            EventPayload request = Journal.offsets(next);
             Details details = committing(group, reader.epoch());
-            journal.recorder().invoke(belonging, "commit", asked, details);
+            journal.recorder().invoke(memberProcess, "commit", request, details);
             try {
                 reader.commit(next);
-                journal.recorder().ok(belonging, "commit", asked, details);
-                journal.tally().succeeded(0);
+                journal.recorder().ok(memberProcess, "commit", request, details);
+                journal.counters().succeeded(0);
             } catch (RaftlogException e) {
-                if (journal.failed(belonging, "commit", asked, details, e)) {
+                if (journal.failed(memberProcess, "commit", request, details, e)) {
                     return false;
                 }
             }
@@ -82,27 +82,27 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
         return true;
     }
 
-    boolean askCommitted() {
-        if (held.isEmpty()) {
+    boolean fetchCommitted() {
+        if (owned.isEmpty()) {
             return true;
         }
-        EventPayload asked = Journal.unknownOffsets(held);
-        journal.recorder().invoke(belonging, "committed", asked, group());
+        EventPayload request = Journal.unknownOffsets(owned);
+        journal.recorder().invoke(memberProcess, "committed", request, group());
         try {
-            Map<TopicPartition, Long> committed = reader.committed(held);
-            journal.recorder().ok(belonging, "committed", Journal.offsets(committed), group());
-            journal.tally().succeeded(0);
+            Map<TopicPartition, Long> committed = reader.committed(owned);
+            journal.recorder().ok(memberProcess, "committed", Journal.offsets(committed), group());
+            journal.counters().succeeded(0);
             return true;
         } catch (RaftlogException e) {
-            return !journal.failed(belonging, "committed", asked, group(), e);
+            return !journal.failed(memberProcess, "committed", request, group(), e);
         }
     }
 
     @Override
     public void assigned(Set<TopicPartition> partitions) {
-        held.addAll(partitions);
-        tell("joined", held);
-        note(partitions);
+        owned.addAll(partitions);
+        record("joined", owned);
+        markRebalanced(partitions);
     }
 
     @Override
@@ -117,23 +117,23 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
 
     private void release(Set<TopicPartition> partitions) {
         // Recorded before it happens, because another member may have the partitions from here on.
-        tell("revoked", partitions);
-        held.removeAll(partitions);
+        record("revoked", partitions);
+        owned.removeAll(partitions);
         uncommitted.keySet().removeAll(partitions);
-        note(partitions);
+        markRebalanced(partitions);
     }
 
-    private void note(Collection<TopicPartition> partitions) {
-        partitions.forEach(partition -> moved.add(TopicScan.key(partition)));
+    private void markRebalanced(Collection<TopicPartition> partitions) {
+        partitions.forEach(partition -> rebalanced.add(TopicScan.key(partition)));
     }
 
-    private void tell(String function, Collection<TopicPartition> partitions) {
+    private void record(String function, Collection<TopicPartition> partitions) {
         List<String> keys =
                 new ArrayList<>(partitions.stream().map(TopicScan::key).sorted().toList());
         EventPayload payload = EventPayload.keys(keys);
         Details details = inGeneration(group, reader.epoch());
-        journal.recorder().invoke(belonging, function, payload, details);
-        journal.recorder().ok(belonging, function, payload, details);
+        journal.recorder().invoke(memberProcess, function, payload, details);
+        journal.recorder().ok(memberProcess, function, payload, details);
     }
 
     private Details group() {

@@ -9,7 +9,7 @@ import java.util.Set;
  *
  * @param fault exactly what was done
  * @param nodes the affected nodes
- * @param bit whether it had an effect: a cut link that was not used had none
+ * @param effective whether it had an effect: a cut link that was not used had none
  * @param healedNanos when it was healed
  * @param recoveredNanos when the cluster had recovered completely
  * @param problem what failed in the fault itself, or had not recovered after the timeout; empty if nothing
@@ -18,7 +18,7 @@ public record InjectedFault(
         String kind,
         String fault,
         Set<Integer> nodes,
-        boolean bit,
+        boolean effective,
         long beganNanos,
         long healedNanos,
         long recoveredNanos,

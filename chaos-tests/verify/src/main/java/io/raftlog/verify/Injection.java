@@ -22,14 +22,14 @@ final class Injection {
     private final int connections;
     private final long harmedBefore;
     private String problem = "";
-    private boolean bit;
+    private boolean effective;
     private long healedNanos;
 
     private Injection(Fault fault, Testbed testbed, HistoryRecorder recorder) {
         this.fault = fault;
         this.testbed = testbed;
         this.recorder = recorder;
-        tell("begin");
+        record("begin");
         this.beganNanos = System.nanoTime();
         this.connections = connections();
         this.harmedBefore = testbed.network().harmedBytes();
@@ -50,23 +50,23 @@ final class Injection {
     }
 
     void heal() {
-        bit = problem.isEmpty() && hasBitten();
+        effective = problem.isEmpty() && hadEffect();
         attempt(() -> fault.heal(testbed));
-        tell("heal");
+        record("heal");
         healedNanos = System.nanoTime();
     }
 
-    /** @param unwell what has not recovered; empty if everything has */
-    InjectedFault recovered(String unwell) {
+    /** @param unhealthy what has not recovered; empty if everything has */
+    InjectedFault recovered(String unhealthy) {
         return new InjectedFault(
                 fault.kind().label(),
                 fault.description(),
                 fault.nodes(),
-                bit,
+                effective,
                 beganNanos,
                 healedNanos,
                 System.nanoTime(),
-                problem + unwell);
+                problem + unhealthy);
     }
 
     private void attempt(Runnable step) {
@@ -80,7 +80,7 @@ final class Injection {
     }
 
     /** Faults of processes and files always have an effect; those of a network or disk only if it was used. */
-    private boolean hasBitten() {
+    private boolean hadEffect() {
         return switch (fault.kind()) {
             case CUT, ONE_WAY, SLOW, FLAP -> testbed.network().harmedBytes() > harmedBefore;
             case RESET, HALF_CLOSE -> connections > 0;
@@ -111,7 +111,7 @@ final class Injection {
                 .sum();
     }
 
-    private void tell(String step) {
+    private void record(String step) {
         recorder.nemesis(
                 fault.kind().label(),
                 EventPayload.json(fault.nodes().stream().map(node -> "n" + node).toList()),

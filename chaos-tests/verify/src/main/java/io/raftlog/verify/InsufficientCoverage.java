@@ -6,26 +6,26 @@ import java.util.Map;
 
 /** Finds out whether a run was too small to prove anything, whatever the checker says. */
 final class InsufficientCoverage {
-    /** With fewer, a correct result may be luck. */
-    static final long LEAST_ACKNOWLEDGED = 200;
+    /** With fewer sends, a valid verdict may be luck. */
+    static final long MIN_ACKNOWLEDGED = 200;
 
     private InsufficientCoverage() {}
 
     /**
      * @param acknowledged the sends after the ramp-up
      * @param faults the injected faults; empty if none were wanted
-     * @param finallyRead the number of records in the final read of each topic
+     * @param finalReadCounts the number of records in the final read of each topic
      */
     static List<String> reasons(
-            long acknowledged, boolean faultsWanted, List<InjectedFault> faults, Map<String, Long> finallyRead) {
+            long acknowledged, boolean faultsWanted, List<InjectedFault> faults, Map<String, Long> finalReadCounts) {
         List<String> reasons = new ArrayList<>();
-        if (acknowledged < LEAST_ACKNOWLEDGED) {
-            reasons.add(acknowledged + " sends were acknowledged after the ramp-up, fewer than " + LEAST_ACKNOWLEDGED);
+        if (acknowledged < MIN_ACKNOWLEDGED) {
+            reasons.add(acknowledged + " sends were acknowledged after the ramp-up, fewer than " + MIN_ACKNOWLEDGED);
         }
-        if (faultsWanted && faults.stream().noneMatch(InjectedFault::bit)) {
+        if (faultsWanted && faults.stream().noneMatch(InjectedFault::effective)) {
             reasons.add(faults.isEmpty() ? "no fault was injected" : "no fault had any effect");
         }
-        finallyRead.forEach((topic, records) -> {
+        finalReadCounts.forEach((topic, records) -> {
             if (records == 0) {
                 reasons.add("the final read found nothing in " + topic);
             }

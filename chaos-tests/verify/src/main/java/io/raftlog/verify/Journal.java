@@ -24,29 +24,29 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Thread-safe.
  */
 public final class Journal {
-    /** A tombstone has no value, so it carries what identifies it in this header. */
+    /** A tombstone has no value, so it carries its identity in this header. */
     public static final String TOMBSTONE_HEADER = "tombstone";
 
     private final HistoryRecorder recorder;
-    private final WorkloadCounters tally;
+    private final WorkloadCounters counters;
     private final AtomicLong processes = new AtomicLong();
 
-    Journal(HistoryRecorder recorder, WorkloadCounters tally) {
+    Journal(HistoryRecorder recorder, WorkloadCounters counters) {
         this.recorder = recorder;
-        this.tally = tally;
+        this.counters = counters;
     }
 
     public HistoryRecorder recorder() {
         return recorder;
     }
 
-    WorkloadCounters tally() {
-        return tally;
+    WorkloadCounters counters() {
+        return counters;
     }
 
     /** The counts of the workload with this name, for the report. */
     public Activity activity(String workload) {
-        return tally.activities().computeIfAbsent(workload, name -> new Activity());
+        return counters.activities().computeIfAbsent(workload, name -> new Activity());
     }
 
     /** A process number that was never used before. */
@@ -55,24 +55,24 @@ public final class Journal {
     }
 
     /**
-     * Records a failure. Returns whether the outcome is unknown: then the process is over, and the client needs a new
-     * one.
+     * Records a failure. Returns whether the outcome is unknown: then the client must continue with a new process.
      */
-    public boolean failed(long process, String function, EventPayload asked, Details details, Throwable failure) {
+    public boolean failed(long process, String function, EventPayload request, Details details, Throwable failure) {
         Throwable cause = Futures.cause(failure);
         if (cause instanceof RaftlogException known) {
-            Details told = details.with("err", known.code().name()).with("why", String.valueOf(known.getMessage()));
+            Details withError =
+                    details.with("err", known.code().name()).with("why", String.valueOf(known.getMessage()));
             if (known.definite()) {
-                recorder.fail(process, function, asked, told);
-                tally.refused();
+                recorder.fail(process, function, request, withError);
+                counters.refused();
                 return false;
             }
-            recorder.info(process, function, asked, told);
+            recorder.info(process, function, request, withError);
         } else {
             // The client library does not declare such exceptions, so the checker must see it.
-            recorder.info(process, function, asked, details.with("err", cause.toString()));
+            recorder.info(process, function, request, details.with("err", cause.toString()));
         }
-        tally.unknown();
+        counters.unknown();
         return true;
     }
 
@@ -82,7 +82,7 @@ public final class Journal {
                 && known.code().retriable();
     }
 
-    public static EventPayload asked(TopicPartition partition, long value) {
+    public static EventPayload sendRequest(TopicPartition partition, long value) {
         return EventPayload.of(send(partition, value));
     }
 
@@ -138,7 +138,7 @@ public final class Journal {
         return new EventPayload.Offsets(byKey);
     }
 
-    /** The partitions whose offsets are asked for. */
+    /** The payload of a request for the offsets of these partitions. */
     static EventPayload unknownOffsets(Iterable<TopicPartition> partitions) {
         Map<String, OptionalLong> byKey = new LinkedHashMap<>();
         partitions.forEach(partition -> byKey.put(TopicScan.key(partition), OptionalLong.empty()));

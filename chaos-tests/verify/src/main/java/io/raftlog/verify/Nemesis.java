@@ -19,28 +19,28 @@ import java.util.function.Consumer;
  * <p>Confined to one thread.
  */
 final class Nemesis {
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
-    private static final Duration MOST_WAIT_FOR_ACKS = Duration.ofSeconds(20);
-    private static final Duration RECOVERY = Duration.ofSeconds(90);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+    private static final Duration ACK_WAIT_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
 
     private final Testbed testbed;
-    private final Observer observer;
-    private final WorkloadCounters tally;
+    private final ClusterObserver observer;
+    private final WorkloadCounters counters;
     private final HistoryRecorder recorder;
-    private final Consumer<String> story;
+    private final Consumer<String> progress;
     private final List<InjectedFault> injected = new ArrayList<>();
 
     Nemesis(
             Testbed testbed,
-            Observer observer,
-            WorkloadCounters tally,
+            ClusterObserver observer,
+            WorkloadCounters counters,
             HistoryRecorder recorder,
-            Consumer<String> story) {
+            Consumer<String> progress) {
         this.testbed = testbed;
         this.observer = observer;
-        this.tally = tally;
+        this.counters = counters;
         this.recorder = recorder;
-        this.story = story;
+        this.progress = progress;
     }
 
     List<InjectedFault> injected() {
@@ -52,17 +52,17 @@ final class Nemesis {
      * always completed.
      */
     void run(Iterator<PlannedFault> plan, long untilNanos) throws InterruptedException {
-        boolean well = true;
-        while (well && plan.hasNext() && left(untilNanos) > 0) {
+        boolean healthy = true;
+        while (healthy && plan.hasNext() && remainingNanos(untilNanos) > 0) {
             PlannedFault next = plan.next();
-            long already = tally.acknowledged(0);
-            long patience = Math.min(untilNanos, System.nanoTime() + MOST_WAIT_FOR_ACKS.toNanos());
-            while (tally.acknowledged(0) - already < next.afterAcks() && left(patience) > 0) {
-                sleep(LOOK_AGAIN);
+            long before = counters.acknowledged(0);
+            long deadline = Math.min(untilNanos, System.nanoTime() + ACK_WAIT_TIMEOUT.toNanos());
+            while (counters.acknowledged(0) - before < next.afterAcks() && remainingNanos(deadline) > 0) {
+                sleep(POLL_INTERVAL);
             }
             sleep(next.pause());
-            if (left(untilNanos) > 0) {
-                well = perform(next);
+            if (remainingNanos(untilNanos) > 0) {
+                healthy = perform(next);
             }
         }
     }
@@ -70,7 +70,7 @@ final class Nemesis {
     /** Returns whether the fault succeeded and the cluster has recovered. */
     private boolean perform(PlannedFault planned) throws InterruptedException {
         int node = target(planned);
-        Injection first = begin("", Faults.of(planned.kind(), planned.seed(), node, testbed.nodes()));
+        Injection first = begin("", FaultFactory.of(planned.kind(), planned.seed(), node, testbed.nodes()));
         List<Injection> all = new ArrayList<>(List.of(first));
         if (first.lasts()) {
             if (planned.overlap().isPresent()) {
@@ -80,9 +80,9 @@ final class Nemesis {
                 first.heal();
             }
         }
-        String unwell = awaitRecovery();
+        String unhealthy = awaitRecovery();
         List<InjectedFault> done =
-                all.stream().map(each -> each.recovered(unwell)).toList();
+                all.stream().map(each -> each.recovered(unhealthy)).toList();
         injected.addAll(done);
         return done.stream().allMatch(fault -> fault.problem().isEmpty());
     }
@@ -91,7 +91,7 @@ final class Nemesis {
     private Injection overlap(Injection first, PlannedFault planned, Overlap overlap, int node)
             throws InterruptedException {
         sleep(overlap.after());
-        Injection second = begin("and ", Faults.of(overlap.kind(), overlap.seed(), node, testbed.nodes()));
+        Injection second = begin("and ", FaultFactory.of(overlap.kind(), overlap.seed(), node, testbed.nodes()));
         sleep(planned.hold().minus(overlap.after()));
         List<Injection> healing = overlap.endsLast(planned.kind()) ? List.of(first, second) : List.of(second, first);
         if (second.lasts()) {
@@ -108,14 +108,14 @@ final class Nemesis {
         if (fault.brokenAtOnce() > (testbed.nodes().size() - 1) / 2) {
             throw new IllegalStateException(fault.description() + " would break a majority");
         }
-        story.accept(conjunction + fault.description());
+        progress.accept(conjunction + fault.description());
         return Injection.begin(fault, testbed, recorder);
     }
 
     private int target(PlannedFault planned) throws InterruptedException {
         List<Integer> nodes = List.copyOf(testbed.nodes());
         int any = nodes.get(new Random(planned.seed()).nextInt(nodes.size()));
-        return switch (planned.aim()) {
+        return switch (planned.target()) {
             case ANY -> any;
             case LEADER -> observer.leaderOf(0).orElse(any);
             case METADATA_LEADER -> observer.metadataLeader().orElse(any);
@@ -130,18 +130,19 @@ final class Nemesis {
 
     /** Returns what has not recovered after the timeout; empty if everything has. */
     private String awaitRecovery() throws InterruptedException {
-        long until = System.nanoTime() + RECOVERY.toNanos();
+        long until = System.nanoTime() + RECOVERY_TIMEOUT.toNanos();
         List<String> problems = observer.notRecovered(false);
-        while (!problems.isEmpty() && left(until) > 0) {
-            sleep(LOOK_AGAIN);
+        while (!problems.isEmpty() && remainingNanos(until) > 0) {
+            sleep(POLL_INTERVAL);
             problems = observer.notRecovered(false);
         }
         return problems.isEmpty()
                 ? ""
-                : "not well " + RECOVERY.toSeconds() + " s after it was healed: " + String.join("; ", problems);
+                : "not recovered " + RECOVERY_TIMEOUT.toSeconds() + " s after it was healed: "
+                        + String.join("; ", problems);
     }
 
-    private static long left(long untilNanos) {
+    private static long remainingNanos(long untilNanos) {
         return untilNanos - System.nanoTime();
     }
 

@@ -7,8 +7,8 @@ import io.raftlog.history.HistoryRecorder;
 import io.raftlog.tools.cluster.LocalCluster.NodeReport;
 import io.raftlog.verify.nodelog.FaultPeriod;
 import io.raftlog.verify.nodelog.LogRecord;
+import io.raftlog.verify.nodelog.NodeLogChecker;
 import io.raftlog.verify.nodelog.NodeLogFiles;
-import io.raftlog.verify.nodelog.NodeLogJudge;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -23,10 +23,10 @@ import java.util.stream.Stream;
  * <p>Confined to one thread.
  */
 final class NodeLogs {
-    /** Per node; repeated messages are not needed thousands of times. */
-    static final int MOST_RECORDED = 200;
+    /** The limit per node, so that a repeated message does not flood the history. */
+    static final int MAX_RECORDS = 200;
 
-    private static final int LINES_RECORDED = 12;
+    private static final int MAX_LINES = 12;
 
     private final List<FaultPeriod> faults;
     private final HistoryRecorder recorder;
@@ -47,30 +47,30 @@ final class NodeLogs {
 
     /** Returns the nodes for which not all lines were recorded, as text. */
     List<String> record(List<NodeReport> nodes) throws IOException {
-        List<String> more = new ArrayList<>();
+        List<String> problems = new ArrayList<>();
         for (NodeReport node : nodes) {
-            NodeLogJudge judge = new NodeLogJudge(node.id(), faults);
+            NodeLogChecker checker = new NodeLogChecker(node.id(), faults);
             var found = new Object() {
                 long records;
             };
             NodeLogFiles.read(Objects.requireNonNull(node.logFile().getParent()), record -> {
-                if (judge.isUnexplained(record) && ++found.records <= MOST_RECORDED) {
-                    tell(node.id(), record);
+                if (checker.isUnexplained(record) && ++found.records <= MAX_RECORDS) {
+                    recordLines(node.id(), record);
                 }
             });
-            if (found.records > MOST_RECORDED) {
-                more.add("node " + node.id() + " logged " + found.records
-                        + " records that nothing explains; the history has the first " + MOST_RECORDED);
+            if (found.records > MAX_RECORDS) {
+                problems.add("node " + node.id() + " logged " + found.records
+                        + " unexplained records; the history has the first " + MAX_RECORDS);
             }
         }
-        return more;
+        return problems;
     }
 
-    private void tell(int node, LogRecord record) {
+    private void recordLines(int node, LogRecord record) {
         recorder.nemesis(
                 "log",
                 EventPayload.json(Stream.concat(Stream.of(record.firstLine()), record.more().stream())
-                        .limit(LINES_RECORDED)
+                        .limit(MAX_LINES)
                         .toList()),
                 Details.of("node", "n" + node)
                         .with("file", record.file())

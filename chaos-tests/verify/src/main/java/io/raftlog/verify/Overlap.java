@@ -36,13 +36,13 @@ import java.util.Set;
  */
 public record Overlap(FaultKind kind, Duration after, Duration longer, boolean outlasts, long seed) {
     /** Faults that separate a node from the majority. */
-    private static final Set<FaultKind> SEVERED = EnumSet.of(CUT, ONE_WAY, FLAP, UNPLUG);
+    private static final Set<FaultKind> ISOLATING = EnumSet.of(CUT, ONE_WAY, FLAP, UNPLUG);
     /** Faults that end the node's process, or may. Healing them starts it and waits until it is ready. */
-    private static final Set<FaultKind> DOWN = EnumSet.of(KILL, BIT_ROT, TRUNCATE, WIPE, DISK_FULL, POWER);
+    private static final Set<FaultKind> STOPPING = EnumSet.of(KILL, BIT_ROT, TRUNCATE, WIPE, DISK_FULL, POWER);
 
     public Overlap {
         if (after.isNegative() || longer.isNegative()) {
-            throw new IllegalArgumentException("a fault cannot be in the past");
+            throw new IllegalArgumentException("the counts and durations of a fault must not be negative");
         }
     }
 
@@ -53,24 +53,24 @@ public record Overlap(FaultKind kind, Duration after, Duration longer, boolean o
     static Set<FaultKind> possibleWith(FaultKind first) {
         Set<FaultKind> possible = EnumSet.noneOf(FaultKind.class);
         if (first == PAUSE) {
-            possible.addAll(SEVERED);
-            possible.addAll(DOWN);
+            possible.addAll(ISOLATING);
+            possible.addAll(STOPPING);
             possible.addAll(EnumSet.of(SLOW, RESET, HALF_CLOSE));
-        } else if (DOWN.contains(first)) {
-            possible.addAll(SEVERED);
+        } else if (STOPPING.contains(first)) {
+            possible.addAll(ISOLATING);
             possible.add(SLOW);
-        } else if (SEVERED.contains(first)) {
-            possible.addAll(DOWN);
+        } else if (ISOLATING.contains(first)) {
+            possible.addAll(STOPPING);
             possible.addAll(EnumSet.of(PAUSE, SLOW_DISK));
         } else if (first == SLOW) {
-            possible.addAll(DOWN);
+            possible.addAll(STOPPING);
             possible.addAll(EnumSet.of(PAUSE, RESTART, RESET, HALF_CLOSE, FSYNC, SLOW_DISK));
         } else if (first == MOVE) {
-            possible.addAll(SEVERED);
-            possible.addAll(DOWN);
+            possible.addAll(ISOLATING);
+            possible.addAll(STOPPING);
             possible.addAll(EnumSet.of(PAUSE, RESTART, SLOW, RESET, HALF_CLOSE, FSYNC, SLOW_DISK));
         } else if (first == SLOW_DISK) {
-            possible.addAll(SEVERED);
+            possible.addAll(ISOLATING);
             possible.add(SLOW);
         }
         return possible;
@@ -80,9 +80,9 @@ public record Overlap(FaultKind kind, Duration after, Duration longer, boolean o
      * Whether this fault is healed last. A node that is started must reach a majority, or it would never become ready.
      */
     boolean endsLast(FaultKind first) {
-        if (DOWN.contains(first) && SEVERED.contains(kind)) {
+        if (STOPPING.contains(first) && ISOLATING.contains(kind)) {
             return false;
         }
-        return outlasts || (SEVERED.contains(first) && DOWN.contains(kind));
+        return outlasts || (ISOLATING.contains(first) && STOPPING.contains(kind));
     }
 }

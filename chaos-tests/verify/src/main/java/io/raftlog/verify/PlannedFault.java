@@ -17,7 +17,7 @@ import java.util.Optional;
  */
 public record PlannedFault(
         FaultKind kind,
-        FaultTarget aim,
+        FaultTarget target,
         int afterAcks,
         Duration pause,
         Duration hold,
@@ -25,16 +25,16 @@ public record PlannedFault(
         Optional<Overlap> overlap) {
     public PlannedFault {
         if (afterAcks < 0 || pause.isNegative() || hold.isNegative()) {
-            throw new IllegalArgumentException("a fault cannot be in the past");
+            throw new IllegalArgumentException("the counts and durations of a fault must not be negative");
         }
     }
 
     /** Without a second fault. */
-    public PlannedFault(FaultKind kind, FaultTarget aim, int afterAcks, Duration pause, Duration hold, long seed) {
-        this(kind, aim, afterAcks, pause, hold, seed, Optional.empty());
+    public PlannedFault(FaultKind kind, FaultTarget target, int afterAcks, Duration pause, Duration hold, long seed) {
+        this(kind, target, afterAcks, pause, hold, seed, Optional.empty());
     }
 
     public PlannedFault overlappedBy(Overlap second) {
-        return new PlannedFault(kind, aim, afterAcks, pause, hold, seed, Optional.of(second));
+        return new PlannedFault(kind, target, afterAcks, pause, hold, seed, Optional.of(second));
     }
 }

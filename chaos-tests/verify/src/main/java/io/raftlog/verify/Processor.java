@@ -8,10 +8,10 @@ import java.util.function.Function;
 /** Processes a topic in transactions. */
 public interface Processor {
     /**
-     * Reads a topic as a member of a group, and writes what the function makes of each record, exactly once. Works until it is told to
-     * stop.
+     * Reads a topic as a member of a group, and writes the function's output for each record exactly once. Returns when
+     * {@code running} becomes false.
      *
-     * @param member unique in the group; the next one with this name continues
+     * @param member unique in the group; a later member with this name replaces this one
      * @param function called by several threads, and again for records whose output was not committed
      */
     void process(

@@ -35,14 +35,15 @@ import java.util.function.UnaryOperator;
 /**
  * raftlog's own client.
  *
- * @param transactionalSenders of another library, since this one leaves transactions to members of groups; empty to do without
+ * @param transactionalSenders of another library, because this one has transactions only for group members; may be
+ *     empty
  */
 public record RaftlogLibrary(ClientConfig config, Optional<Function<String, TransactionalSender>> transactionalSenders)
         implements ClientLibrary {
-    private static final int ANSWER_SECONDS = 60;
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
+    private static final int REQUEST_TIMEOUT_SECONDS = 60;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-    /** Without producers of transactions. */
+    /** Without transactional producers. */
     public RaftlogLibrary(ClientConfig config) {
         this(config, Optional.empty());
     }
@@ -94,7 +95,7 @@ public record RaftlogLibrary(ClientConfig config, Optional<Function<String, Tran
                                 ProcessOptions.defaults())) {
             CompletableFuture<Void> stopped = subscription.whenStopped();
             while (running.getAsBoolean() && !stopped.isDone()) {
-                Thread.sleep(LOOK_AGAIN.toMillis());
+                Thread.sleep(POLL_INTERVAL.toMillis());
             }
             if (stopped.isDone()) {
                 stopped.join();
@@ -104,17 +105,17 @@ public record RaftlogLibrary(ClientConfig config, Optional<Function<String, Tran
 
     @Override
     public ClusterHealth health(WorkloadPlan workload) {
-        return new Observer(config, workload);
+        return new ClusterObserver(config, workload);
     }
 
     @Override
     public int nodes() throws IOException {
-        return ask("the nodes", Admin::describeCluster).nodes().size();
+        return callAdmin("the nodes", Admin::describeCluster).nodes().size();
     }
 
     @Override
     public void createTopic(WorkloadPlan workload) throws IOException {
-        ask(
+        callAdmin(
                 "topic " + workload.topic(),
                 admin -> admin.createTopic(NewTopic.of(workload.topic())
                         .withPartitions(workload.partitions())
@@ -125,16 +126,16 @@ public record RaftlogLibrary(ClientConfig config, Optional<Function<String, Tran
     @Override
     public void delete(WorkloadPlan workload) throws IOException {
         try {
-            ask("group " + workload.group(), admin -> admin.deleteGroup(workload.group()));
+            callAdmin("group " + workload.group(), admin -> admin.deleteGroup(workload.group()));
         } finally {
-            ask("topic " + workload.topic(), admin -> admin.deleteTopic(workload.topic()));
+            callAdmin("topic " + workload.topic(), admin -> admin.deleteTopic(workload.topic()));
         }
     }
 
     @Override
     public Map<TopicPartition, Long> committed(WorkloadPlan workload) throws IOException {
         Map<TopicPartition, Long> committed = new LinkedHashMap<>();
-        for (GroupLag.Partition each : ask("group " + workload.group(), admin -> admin.groupLag(workload.group()))
+        for (GroupLag.Partition each : callAdmin("group " + workload.group(), admin -> admin.groupLag(workload.group()))
                 .partitions()) {
             each.committed().ifPresent(offset -> committed.put(each.partition(), offset));
         }
@@ -146,16 +147,16 @@ public record RaftlogLibrary(ClientConfig config, Optional<Function<String, Tran
                 record.topicPartition(), record.offset(), record.keyBytes(), record.valueBytes(), record.headers());
     }
 
-    private <T> T ask(String about, Function<Admin, CompletableFuture<T>> question) throws IOException {
+    private <T> T callAdmin(String subject, Function<Admin, CompletableFuture<T>> request) throws IOException {
         try (RaftlogClient client = RaftlogClient.connect(config)) {
-            return question.apply(client.admin())
-                    .orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS)
+            return request.apply(client.admin())
+                    .orTimeout(REQUEST_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof RaftlogException refused) {
                 throw refused;
             }
-            throw new IOException(about + ": " + e.getCause(), e);
+            throw new IOException(subject + ": " + e.getCause(), e);
         }
     }
 

@@ -14,7 +14,7 @@ public interface RecordReader extends AutoCloseable {
     /** The offset of the next record to read. */
     long position(TopicPartition partition);
 
-    /** After the last record that readers may see. */
+    /** The offset after the last visible record of each partition. */
     Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions);
 
     List<ReadRecord> poll(Duration timeout);
@@ -22,7 +22,7 @@ public interface RecordReader extends AutoCloseable {
     /** @param next offsets after the last processed records */
     void commit(Map<TopicPartition, Long> next);
 
-    /** Without partitions that have no committed offset. */
+    /** The committed offsets; omits partitions that have no committed offset. */
     Map<TopicPartition, Long> committed(Collection<TopicPartition> partitions);
 
     /** The generation or epoch of its membership; 0 while it has none. */

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 public interface RecordSender extends AutoCloseable {
     CompletableFuture<RecordMetadata> send(TopicPartition partition, byte[] key, byte[] value);
 
-    /** Waits until every record is answered or has failed. */
+    /** Waits until every record is acknowledged or has failed. */
     @Override
     void close();
 }

@@ -101,7 +101,7 @@ record ReplicaComparison(int partitions, long bytes, List<String> differences) {
                 InputStream b = open(other, kind)) {
             skipBatchesBelow(from, a);
             skipBatchesBelow(from, b);
-            for (long place = 0; ; place += BUFFER_BYTES) {
+            for (long position = 0; ; position += BUFFER_BYTES) {
                 byte[] left = a.readNBytes(BUFFER_BYTES);
                 byte[] right = b.readNBytes(BUFFER_BYTES);
                 int mismatch = Arrays.mismatch(left, right);
@@ -109,7 +109,7 @@ record ReplicaComparison(int partitions, long bytes, List<String> differences) {
                     return Optional.of(
                             mismatch == Math.min(left.length, right.length)
                                     ? "one has " + length(one, kind) + " bytes, the other " + length(other, kind)
-                                    : "they differ at byte " + (place + mismatch));
+                                    : "they differ at byte " + (position + mismatch));
                 }
                 if (left.length == 0) {
                     return Optional.empty();

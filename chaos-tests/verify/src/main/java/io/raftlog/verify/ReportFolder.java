@@ -30,16 +30,16 @@ public final class ReportFolder {
     }
 
     /** Why the report cannot be written there; empty if it can. */
-    public static Optional<String> objectionTo(Path root) {
-        Path there = root.toAbsolutePath().normalize();
-        while (!Files.exists(there) && there.getParent() != null) {
-            there = there.getParent();
+    public static Optional<String> problemWith(Path root) {
+        Path existing = root.toAbsolutePath().normalize();
+        while (!Files.exists(existing) && existing.getParent() != null) {
+            existing = existing.getParent();
         }
-        if (!Files.isDirectory(there) || !Files.isWritable(there)) {
-            return Optional.of(there + " is not a directory that can be written");
+        if (!Files.isDirectory(existing) || !Files.isWritable(existing)) {
+            return Optional.of(existing + " is not a directory that can be written");
         }
         try (Stream<Path> entries = Files.list(root)) {
-            return entries.findAny().map(any -> root + " is not empty: a report goes to a directory of its own");
+            return entries.findAny().map(any -> root + " is not empty: a report needs its own directory");
         } catch (NoSuchFileException e) {
             return Optional.empty();
         } catch (IOException e) {
@@ -49,9 +49,9 @@ public final class ReportFolder {
 
     /** Creates the directory, or uses an empty one; throws if it contains anything. */
     static ReportFolder create(Path root) throws IOException {
-        Optional<String> objection = objectionTo(root);
-        if (objection.isPresent()) {
-            throw new IOException(objection.get());
+        Optional<String> problem = problemWith(root);
+        if (problem.isPresent()) {
+            throw new IOException(problem.get());
         }
         Files.createDirectories(root);
         return new ReportFolder(root);

@@ -18,10 +18,10 @@ public record ReproductionCommand(String command) {
         lines.add(command);
         lines.add("");
         lines.add(
-                "The seed fixes what is sent, which faults there are, whom they hit and for how long, relative to what the");
-        lines.add("cluster is seen to do. It does not fix how threads interleave: try a few times.");
+                "The seed determines the records, the faults, their targets and their durations, relative to the observed");
+        lines.add("state of the cluster. It does not determine how threads interleave, so try a few times.");
         lines.add("");
-        lines.add("To judge the recorded history once more:");
+        lines.add("To check the recorded history again:");
         lines.add("");
         lines.add("raftlog verify history history.jsonl --config config.json");
         lines.add("");

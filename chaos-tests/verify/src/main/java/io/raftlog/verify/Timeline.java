@@ -50,7 +50,7 @@ record Timeline(long beganNanos, List<InjectedFault> faults, List<AckRate.Second
         double from = x(fault.beganNanos());
         double healed = x(fault.healedNanos());
         double recovered = x(fault.recoveredNanos());
-        String colour = fault.problem().isEmpty() ? fault.bit() ? "#c0504d" : "#bbbbbb" : "#7030a0";
+        String colour = fault.problem().isEmpty() ? fault.effective() ? "#c0504d" : "#bbbbbb" : "#7030a0";
         svg.append("<g><title>")
                 .append(escaped(fault.fault() + " " + fault.problem()))
                 .append("</title>");
@@ -72,13 +72,13 @@ record Timeline(long beganNanos, List<InjectedFault> faults, List<AckRate.Second
     }
 
     private void graph(StringBuilder svg, int top) {
-        int most = seconds.stream().mapToInt(AckRate.Second::acknowledged).max().orElse(0);
-        text(svg, 8, top + 12, most + " acks/s");
+        int peak = seconds.stream().mapToInt(AckRate.Second::acknowledged).max().orElse(0);
+        text(svg, 8, top + 12, peak + " acks/s");
         for (int i = 0; i < seconds.size(); i++) {
             AckRate.Second second = seconds.get(i);
             double x = LEFT + (double) WIDTH * i / length();
             double width = Math.max(0.5, (double) WIDTH / length() - 0.5);
-            double height = most == 0 ? 0 : (double) GRAPH * second.acknowledged() / most;
+            double height = peak == 0 ? 0 : (double) GRAPH * second.acknowledged() / peak;
             svg.append(String.format(
                     Locale.ROOT,
                     "<rect x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\" fill=\"#4f81bd\"><title>%d s: %d"

@@ -15,8 +15,8 @@ import java.util.stream.IntStream;
 
 /** Reads a whole topic, for the {@code final} operation of a history. */
 public final class TopicScan {
-    private static final Duration POLL = Duration.ofMillis(500);
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
+    private static final Duration STALL_TIMEOUT = Duration.ofMinutes(1);
 
     private TopicScan() {}
 
@@ -39,13 +39,14 @@ public final class TopicScan {
             reader.assign(partitions.stream().collect(Collectors.toMap(partition -> partition, partition -> 0L)));
             long progress = System.nanoTime();
             while (!ends.entrySet().stream().allMatch(end -> reader.position(end.getKey()) >= end.getValue())) {
-                for (ReadRecord record : reader.poll(POLL)) {
+                for (ReadRecord record : reader.poll(POLL_TIMEOUT)) {
                     all.computeIfAbsent(key(record.topicPartition()), partition -> new ArrayList<>())
                             .add(new Read(record.offset(), value.apply(record)));
                     progress = System.nanoTime();
                 }
-                if (System.nanoTime() - progress > PATIENCE.toNanos()) {
-                    throw new IOException("nothing could be read for " + PATIENCE.toSeconds() + " s, before the end");
+                if (System.nanoTime() - progress > STALL_TIMEOUT.toNanos()) {
+                    throw new IOException(
+                            "nothing could be read for " + STALL_TIMEOUT.toSeconds() + " s, before the end");
                 }
             }
         }

@@ -2,7 +2,7 @@ package io.raftlog.verify;
 
 import java.time.Duration;
 
-/** A producer of transactions: its records are visible once they are committed. Confined to one thread. */
+/** A transactional producer: its records are visible once they are committed. Confined to one thread. */
 public interface TransactionalSender extends RecordSender {
     /** Transactions that are open for longer are aborted. */
     Duration TIMEOUT = Duration.ofSeconds(10);
@@ -13,6 +13,6 @@ public interface TransactionalSender extends RecordSender {
 
     void abort();
 
-    /** Leaves everything as it is, like a process that is killed. */
+    /** Closes without ending the transaction, like a process that is killed. */
     void abandon();
 }

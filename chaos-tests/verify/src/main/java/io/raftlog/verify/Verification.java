@@ -2,9 +2,16 @@ package io.raftlog.verify;
 
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.fault.Testbed;
+import io.raftlog.history.Details;
+import io.raftlog.history.EventPayload;
 import io.raftlog.history.HistoryRecorder;
+import io.raftlog.history.MicroOp;
+import io.raftlog.history.Read;
+import io.raftlog.tools.cluster.LocalCluster;
+import io.raftlog.tools.cluster.LocalCluster.NodeReport;
 import io.raftlog.tools.cluster.LocalClusterException;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -13,104 +20,116 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * One run: clients write and read while faults are injected. Then everything is healed, restarted, read and compared,
- * and the checker judges the history.
+ * and the history is checked.
  *
  * <p>Confined to one thread; the clients have their own.
  */
 public final class Verification {
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(200);
+    /** The timeout for a complete recovery after a fault or a start. */
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(2);
 
-    private final VerifiedCluster subject;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+    private final ClientLibrary clients;
+
+    /** Empty for a cluster that must not be broken or restarted; then only the history of its clients is checked. */
+    private final Optional<Testbed> testbed;
+
     private final VerifyPlan plan;
-    private final Consumer<String> story;
+    private final Consumer<String> progress;
     private final long began = System.nanoTime();
-    private final WorkloadCounters tally;
+    private final WorkloadCounters counters;
     private final List<String> problems = new ArrayList<>();
 
-    private Verification(VerifiedCluster subject, VerifyPlan plan, Consumer<String> story) {
-        this.subject = subject;
+    private Verification(ClientLibrary clients, Optional<Testbed> testbed, VerifyPlan plan, Consumer<String> progress) {
+        this.clients = clients;
+        this.testbed = testbed;
         this.plan = plan;
-        this.story = story;
-        this.tally = new WorkloadCounters(plan.workload().partitions(), began);
+        this.progress = progress;
+        this.counters = new WorkloadCounters(plan.workload().partitions(), began);
     }
 
     /**
      * Verifies a cluster on this machine; its nodes are stopped afterwards.
      *
      * @param clients for this cluster
-     * @param story called for each step
+     * @param progress called for each step
      */
-    public static VerifyResult run(Testbed testbed, ClientLibrary clients, VerifyPlan plan, Consumer<String> story)
+    public static VerifyResult run(Testbed testbed, ClientLibrary clients, VerifyPlan plan, Consumer<String> progress)
             throws IOException, InterruptedException {
-        return run(new VerifiedCluster(clients, VerifiedCluster.CONVERGENCE, Optional.of(testbed)), plan, story);
+        return run(clients, Optional.of(testbed), RECOVERY_TIMEOUT, plan, progress);
     }
 
-    /** As above, with raftlog's own clients. */
-    public static VerifyResult run(Testbed testbed, VerifyPlan plan, Consumer<String> story)
+    /** Verifies a cluster on this machine with raftlog's own client library. */
+    public static VerifyResult run(Testbed testbed, VerifyPlan plan, Consumer<String> progress)
             throws IOException, InterruptedException {
-        return run(testbed, new RaftlogLibrary(testbed.cluster().clientConfig()), plan, story);
+        return run(testbed, new RaftlogLibrary(testbed.cluster().clientConfig()), plan, progress);
     }
 
     /**
      * Verifies any cluster with the workload only; no faults are injected.
      *
-     * @throws UnhealthyClusterException if it does not become healthy within {@code patience}
+     * @throws UnhealthyClusterException if it does not become healthy within {@code timeout}
      */
-    public static VerifyResult run(ClientLibrary clients, Duration patience, VerifyPlan plan, Consumer<String> story)
+    public static VerifyResult run(ClientLibrary clients, Duration timeout, VerifyPlan plan, Consumer<String> progress)
             throws IOException, InterruptedException {
-        return run(new VerifiedCluster(clients, patience, Optional.empty()), plan, story);
+        return run(clients, Optional.empty(), timeout, plan, progress);
     }
 
-    private static VerifyResult run(VerifiedCluster subject, VerifyPlan plan, Consumer<String> story)
+    private static VerifyResult run(
+            ClientLibrary clients,
+            Optional<Testbed> testbed,
+            Duration timeout,
+            VerifyPlan plan,
+            Consumer<String> progress)
             throws IOException, InterruptedException {
         ReportFolder report = ReportFolder.create(plan.report());
         for (WorkloadPlan topic : plan.workload().topics()) {
-            subject.clients().createTopic(topic);
+            clients.createTopic(topic);
         }
-        List<String> unwell = awaitWell(subject, plan.workload(), subject.patience());
-        if (!unwell.isEmpty()) {
-            throw new UnhealthyClusterException(unwell);
+        List<String> unhealthy = awaitHealthy(clients, testbed, plan.workload(), timeout);
+        if (!unhealthy.isEmpty()) {
+            throw new UnhealthyClusterException(unhealthy);
         }
         // All times are relative to this moment.
-        return new Verification(subject, plan, story).run(report);
+        return new Verification(clients, testbed, plan, progress).run(report);
     }
 
     private VerifyResult run(ReportFolder report) throws IOException, InterruptedException {
         List<InjectedFault> faults;
-        Map<String, Long> finallyRead;
+        Map<String, Long> finalReadCounts;
         ReplicaComparison replicas;
         try (HistoryRecorder recorder = HistoryRecorder.create(report.history())) {
-            Journal journal = new Journal(recorder, tally);
-            try (Workload workload = new Workload(subject.clients(), plan.workload(), journal)) {
-                faults = work(workload, journal);
-                finallyRead = aftermath(workload, journal);
+            Journal journal = new Journal(recorder, counters);
+            try (Workload workload = new Workload(clients, plan.workload(), journal)) {
+                faults = runWorkload(workload, journal);
+                finalReadCounts = restartAndRead(workload, journal);
             }
-            if (subject.testbed().isPresent()) {
-                story.accept("comparing the replicas' files");
-            }
-            replicas = subject.compareReplicas(plan.workload());
+            replicas = testbed.isPresent()
+                    ? compareReplicas(testbed.get().cluster())
+                    : new ReplicaComparison(0, 0, List.of());
             problems.addAll(replicas.differences());
-            ifOurs(
-                    "reading the nodes' logs",
-                    () -> problems.addAll(new NodeLogs(faults, recorder).record(subject.nodes())));
+            testbedStep(
+                    "reading the nodes' logs", own -> problems.addAll(new NodeLogs(faults, recorder).record(nodes())));
         }
-        story.accept("judging the history");
-        return new Conclusion(plan, began, tally, faults, finallyRead, replicas, problems)
-                .write(report, subject.nodes());
+        progress.accept("checking the history");
+        return new RunSummary(plan, began, counters, faults, finalReadCounts, replicas, problems)
+                .write(report, nodes());
     }
 
     /** Runs the workload with the faults; returns the injected ones. */
-    private List<InjectedFault> work(Workload workload, Journal journal) throws InterruptedException {
+    private List<InjectedFault> runWorkload(Workload workload, Journal journal) throws InterruptedException {
         workload.start();
         long now = System.nanoTime();
         long until = now + plan.duration().toNanos();
         List<InjectedFault> faults = List.of();
-        if (subject.testbed().isPresent() && plan.faults().isPresent()) {
-            faults = breakThings(
-                    subject.testbed().get(),
+        if (testbed.isPresent() && plan.faults().isPresent()) {
+            faults = injectFaults(
+                    testbed.get(),
                     plan.faults().get(),
                     journal,
                     now + plan.faultsWithin().toNanos());
@@ -118,20 +137,20 @@ public final class Verification {
         if (problems.isEmpty()) {
             Thread.sleep(Math.max(0, Duration.ofNanos(until - System.nanoTime()).toMillis()));
         } else {
-            story.accept("ending early: " + String.join("; ", problems));
+            progress.accept("ending early: " + String.join("; ", problems));
         }
-        ifOurs("healing everything", subject::heal);
+        testbedStep("healing all faults", Testbed::healAll);
         problems.addAll(workload.finish().stream()
-                .map(name -> name + " hangs: what it asked for was never answered")
+                .map(name -> name + " hangs: one of its requests never completed")
                 .toList());
-        problems.addAll(workload.surprises());
+        problems.addAll(workload.unexpectedFailures());
         return faults;
     }
 
-    private List<InjectedFault> breakThings(
+    private List<InjectedFault> injectFaults(
             Testbed testbed, Iterator<PlannedFault> planned, Journal journal, long until) throws InterruptedException {
-        try (Observer observer = VerifiedCluster.observer(testbed, plan.workload())) {
-            Nemesis nemesis = new Nemesis(testbed, observer, tally, journal.recorder(), story);
+        try (ClusterObserver observer = new ClusterObserver(testbed.cluster().clientConfig(), plan.workload())) {
+            Nemesis nemesis = new Nemesis(testbed, observer, counters, journal.recorder(), progress);
             nemesis.run(planned, until);
             for (InjectedFault fault : nemesis.injected()) {
                 if (!fault.problem().isEmpty()) {
@@ -142,45 +161,47 @@ public final class Verification {
         }
     }
 
-    /** Returns the number of records in each topic. */
-    private Map<String, Long> aftermath(Workload workload, Journal journal) throws InterruptedException {
-        if (subject.testbed().isPresent()) {
-            // A restart would hide a replica that hangs, so all must be level before.
-            awaitRest("before the restart");
+    /** Restarts the nodes and reads all topics; returns the number of records in each. */
+    private Map<String, Long> restartAndRead(Workload workload, Journal journal) throws InterruptedException {
+        if (testbed.isPresent()) {
+            // A restart would hide a replica that hangs, so all replicas must have caught up before it.
+            awaitConvergence("before the restart");
         }
-        ifOurs("restarting everything", subject::restart);
-        awaitRest("in the end");
+        testbedStep("restarting all nodes", Testbed::restartAll);
+        awaitConvergence("after the restart");
         Map<String, Long> read = new LinkedHashMap<>();
-        step("reading everything", () -> {
+        step("reading all topics", () -> {
             for (WorkloadPlan topic : plan.workload().topics()) {
-                read.put(topic.topic(), new FinalRead(subject.clients(), topic, journal).record());
+                read.put(topic.topic(), finalRead(topic, journal));
             }
         });
         problems.addAll(workload.lastOperations());
-        if (subject.testbed().isPresent()) {
-            awaitRest("after the last operations");
+        if (testbed.isPresent()) {
+            awaitConvergence("after the last operations");
         }
         return read;
     }
 
-    private void awaitRest(String when) throws InterruptedException {
-        awaitWell(subject, plan.workload(), VerifiedCluster.CONVERGENCE)
+    private void awaitConvergence(String when) throws InterruptedException {
+        awaitHealthy(clients, testbed, plan.workload(), RECOVERY_TIMEOUT)
                 .forEach(problem -> problems.add(
-                        when + ", after " + VerifiedCluster.CONVERGENCE.toSeconds() + " s without writes: " + problem));
+                        when + ", after " + RECOVERY_TIMEOUT.toSeconds() + " s without writes: " + problem));
     }
 
-    /** Only if this cluster may be stopped and restarted. */
-    private void ifOurs(String what, Step step) {
-        if (subject.testbed().isPresent()) {
-            step(what, step);
-        }
+    /** Skips the step if the cluster has no testbed. */
+    private void testbedStep(String what, TestbedStep step) {
+        testbed.ifPresent(own -> step(what, () -> step.run(own)));
     }
 
-    /** A failure at the end is a finding; the rest of the report is still useful. */
+    private interface TestbedStep {
+        void run(Testbed testbed) throws IOException;
+    }
+
+    /** Records a failure of the step as a problem, so that the report is still written. */
     private void step(String what, Step step) {
-        story.accept(what);
+        progress.accept(what);
         try {
-            step.take();
+            step.run();
         } catch (LocalClusterException e) {
             problems.add(what + ": " + e.getMessage() + " " + String.join("\n", e.advice()));
         } catch (IOException | RaftlogException e) {
@@ -189,20 +210,60 @@ public final class Verification {
     }
 
     private interface Step {
-        void take() throws IOException;
+        void run() throws IOException;
     }
 
-    /** Waits until the cluster is healthy; returns what is not after the timeout. */
-    private static List<String> awaitWell(VerifiedCluster subject, WorkloadPlan workload, Duration patience)
+    /** Waits until the cluster is healthy; returns the problems that remain after the timeout. */
+    private static List<String> awaitHealthy(
+            ClientLibrary clients, Optional<Testbed> testbed, WorkloadPlan workload, Duration timeout)
             throws InterruptedException {
-        long until = System.nanoTime() + patience.toNanos();
-        try (ClusterHealth health = subject.health(workload)) {
-            List<String> unwell = health.notRecovered(true);
-            while (!unwell.isEmpty() && until - System.nanoTime() > 0) {
-                Thread.sleep(LOOK_AGAIN.toMillis());
-                unwell = health.notRecovered(true);
+        long until = System.nanoTime() + timeout.toNanos();
+        // raftlog's admin API reports more than Kafka's, so it is used for a local cluster with any client library.
+        try (ClusterHealth health = testbed.isPresent()
+                ? new ClusterObserver(testbed.get().cluster().clientConfig(), workload)
+                : clients.health(workload)) {
+            List<String> unhealthy = health.notRecovered(true);
+            while (!unhealthy.isEmpty() && until - System.nanoTime() > 0) {
+                Thread.sleep(POLL_INTERVAL.toMillis());
+                unhealthy = health.notRecovered(true);
             }
-            return unwell;
+            return unhealthy;
         }
+    }
+
+    /** Reads a topic from its beginning, and the committed offsets of its group. Returns the number of records. */
+    private long finalRead(WorkloadPlan topic, Journal journal) throws IOException {
+        HistoryRecorder recorder = journal.recorder();
+        long scan = journal.newProcess();
+        recorder.invoke(scan, "final", Journal.polling(), Details.NONE);
+        Map<String, List<Read>> records = TopicScan.read(clients, topic.topic(), topic.partitions(), Journal::value);
+        recorder.ok(scan, "final", EventPayload.of(new MicroOp.Polled(records)), Details.NONE);
+        if (topic.members() > 0) {
+            Details group = Details.of("g", topic.group());
+            long fetch = journal.newProcess();
+            recorder.invoke(fetch, "committed", new EventPayload.Offsets(Map.of()), group);
+            recorder.ok(fetch, "committed", Journal.offsets(clients.committed(topic)), group);
+        }
+        return records.values().stream().mapToLong(List::size).sum();
+    }
+
+    /** Stops the nodes and compares their files. */
+    private ReplicaComparison compareReplicas(LocalCluster cluster) throws IOException, InterruptedException {
+        progress.accept("comparing the replicas' files");
+        Optional<Map<String, ReplicaComparison.Cleanup>> partitions;
+        try (ClusterObserver observer = new ClusterObserver(cluster.clientConfig(), plan.workload())) {
+            partitions = observer.partitions();
+        }
+        cluster.stop();
+        if (partitions.isEmpty()) {
+            return new ReplicaComparison(
+                    0, 0, List.of("no replicas were compared: the cluster does not list its topics"));
+        }
+        Map<Integer, Path> data = cluster.nodes().stream().collect(Collectors.toMap(NodeReport::id, NodeReport::data));
+        return ReplicaComparison.of(data, partitions.get());
+    }
+
+    private List<NodeReport> nodes() {
+        return testbed.map(own -> own.cluster().nodes()).orElse(List.of());
     }
 }

@@ -28,8 +28,8 @@ public record VerifyPlan(
         Map<String, String> skipped,
         Path report,
         ReproductionCommand repro) {
-    private static final int ACKS_BETWEEN = 200;
-    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final int ACKS_BETWEEN_RESTARTS = 200;
+    private static final Duration FAULT_START_TIMEOUT = Duration.ofMinutes(5);
 
     /**
      * Random faults of these kinds for the whole duration; impossible ones are skipped.
@@ -53,7 +53,7 @@ public record VerifyPlan(
                 workload,
                 duration,
                 duration,
-                possible.isEmpty() ? Optional.empty() : Optional.of(new Schedule(possible, workload.seed())),
+                possible.isEmpty() ? Optional.empty() : Optional.of(new FaultSchedule(possible, workload.seed())),
                 skipped,
                 report,
                 repro);
@@ -61,19 +61,24 @@ public record VerifyPlan(
 
     private static Optional<String> impossible(FaultKind kind, int replicas, int nodes) {
         return kind.needsSpareNode() && nodes <= replicas
-                ? Optional.of("each of the " + nodes + " nodes has a replica of everything: ask for --nodes "
-                        + (replicas + 1))
+                ? Optional.of(
+                        "each of the " + nodes + " nodes has a replica of everything: use --nodes " + (replicas + 1))
                 : kind.unavailable();
     }
 
-    /** An upgrade of one node after the other, the way back, and the upgrade again. */
+    /** A rolling upgrade, a rollback, and the upgrade again. */
     public static VerifyPlan upgrade(WorkloadPlan workload, Duration duration, Path report, ReproductionCommand repro) {
         PlannedFault swap = new PlannedFault(
-                FaultKind.ROLLING, FaultTarget.ANY, ACKS_BETWEEN, Duration.ZERO, Duration.ZERO, workload.seed());
+                FaultKind.ROLLING,
+                FaultTarget.ANY,
+                ACKS_BETWEEN_RESTARTS,
+                Duration.ZERO,
+                Duration.ZERO,
+                workload.seed());
         return new VerifyPlan(
                 workload,
                 duration,
-                duration.plus(PATIENCE),
+                duration.plus(FAULT_START_TIMEOUT),
                 Optional.of(List.of(swap, swap, swap).iterator()),
                 Map.of(),
                 report,
@@ -86,7 +91,7 @@ public record VerifyPlan(
         return new VerifyPlan(
                 workload,
                 duration,
-                duration.plus(PATIENCE),
+                duration.plus(FAULT_START_TIMEOUT),
                 Optional.of(faults.iterator()),
                 Map.of(),
                 report,

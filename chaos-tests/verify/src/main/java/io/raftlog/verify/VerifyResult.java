@@ -21,7 +21,7 @@ public record VerifyResult(
         Map<String, Map<String, Long>> workloads,
         double longestGapMs,
         Map<String, Long> faults,
-        List<FaultDone> timeline,
+        List<FaultResult> timeline,
         Map<String, String> skipped,
         Replicas replicas,
         Map<String, Long> anomalies,
@@ -40,7 +40,7 @@ public record VerifyResult(
     public record Counts(long acknowledged, long retried, long succeeded, long refused, long unknown, long read) {}
 
     /** @param lasted until it was healed; {@code recovered} until the cluster had recovered completely */
-    public record FaultDone(
+    public record FaultResult(
             String kind, String fault, boolean bit, double at, double lasted, double recovered, String problem) {}
 
     /**

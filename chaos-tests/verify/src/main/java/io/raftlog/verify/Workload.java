@@ -16,46 +16,46 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * <p>Can be started and stopped once.
  */
 final class Workload implements AutoCloseable {
-    private static final Duration BEFORE_TRYING_AGAIN = Duration.ofMillis(200);
-    /** Longer than any timeout of a client. */
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(200);
+    /** Must be longer than any timeout of a client. */
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(90);
 
-    /** The most that a stage of the ramp-up takes. */
+    /** The timeout for each stage of the ramp-up. */
     private static final Duration STAGE_TIMEOUT = Duration.ofSeconds(30);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
-    private final Stop stop = new Stop();
+    private final StopSignal stop = new StopSignal();
     private final WorkloadCounters counters;
     private final double rate;
     /** The indexes of the clients that begin a later stage of the ramp-up. */
     private final Set<Integer> stageStarts = new HashSet<>();
 
-    private final List<Client> clients = new ArrayList<>();
+    private final List<WorkloadClient> clients = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
-    private final Queue<String> surprises = new ConcurrentLinkedQueue<>();
+    private final Queue<String> unexpectedFailures = new ConcurrentLinkedQueue<>();
 
     Workload(ClientLibrary library, WorkloadPlan plan, Journal journal) {
-        counters = journal.tally();
+        counters = journal.counters();
         rate = plan.rate();
         for (int lane = 1; lane <= plan.lanes(); lane++) {
-            clients.add(new SendLane(lane, library, plan, journal, stop));
+            clients.add(new ProducerWorkload(lane, library, plan, journal, stop));
         }
         for (int poller = 1; poller <= plan.pollers(); poller++) {
-            clients.add(new AssignedPoller(poller, library, plan, journal, stop));
+            clients.add(new ConsumerWorkload(poller, library, plan, journal, stop));
         }
         for (int member = 1; member <= plan.members(); member++) {
             clients.add(new GroupWorkload(member, library, plan, journal, stop));
         }
-        clients.add(new EndReader(library, plan, journal, stop));
+        clients.add(new EndOffsetWorkload(library, plan, journal, stop));
         stageStarts.add(clients.size());
         if (plan.copiers() > 0) {
             addTransactions(library, plan, journal);
         }
         stageStarts.add(clients.size());
         clients.addAll(library.ownWorkloads(plan, journal, stop));
-        for (Client client : clients) {
-            Thread thread = DaemonThreads.create("verify-" + client.name(), () -> live(client));
+        for (WorkloadClient client : clients) {
+            Thread thread = DaemonThreads.create("verify-" + client.name(), () -> runUntilStopped(client));
             threads.add(thread);
         }
     }
@@ -63,17 +63,18 @@ final class Workload implements AutoCloseable {
     private void addTransactions(ClientLibrary library, WorkloadPlan plan, Journal journal) {
         for (int number = 1; number <= plan.copiers(); number++) {
             int lane = number;
-            clients.add(new Copier(lane, library, plan, journal, stop));
+            clients.add(new CopyWorkload(lane, library, plan, journal, stop));
             library.transactionalSenders()
-                    .ifPresent(senders -> clients.add(new TransactionLane(lane, senders, plan, journal, stop)));
+                    .ifPresent(senders -> clients.add(new TransactionWorkload(lane, senders, plan, journal, stop)));
         }
-        clients.add(new AssignedPoller(plan.pollers() + 1, library, plan.copies(), journal, stop));
-        clients.add(new EndReader(library, plan.copies(), journal, stop));
+        clients.add(new ConsumerWorkload(plan.pollers() + 1, library, plan.copies(), journal, stop));
+        clients.add(new EndOffsetWorkload(library, plan.copies(), journal, stop));
     }
 
     /**
-     * Starts the clients in stages: producers and consumers, then transactions, then the library's own workloads. Cold JVMs
-     * that get all clients at once answer later than the short request timeouts, and the retries keep them overloaded.
+     * Starts the clients in stages: producers and consumers, then transactions, then the library's own workloads. Cold
+     * JVMs that get all clients at once respond later than the short request timeouts, and the retries keep them
+     * overloaded.
      */
     void start() throws InterruptedException {
         for (int i = 0; i < threads.size(); i++) {
@@ -85,7 +86,7 @@ final class Workload implements AutoCloseable {
         counters.endRampUp();
     }
 
-    /** Takes longer on a slower machine. A cluster that acknowledges nothing is the checker's finding. */
+    /** Waits for as many acknowledgements as one second should have. If they do not come, the checker reports it. */
     private void awaitOneSecondOfSends() throws InterruptedException {
         double target = counters.acknowledged() + rate;
         long deadline = System.nanoTime() + STAGE_TIMEOUT.toNanos();
@@ -94,17 +95,17 @@ final class Workload implements AutoCloseable {
         }
     }
 
-    private void live(Client client) {
+    private void runUntilStopped(WorkloadClient client) {
         try {
             while (!stop.requested()) {
                 try {
-                    client.life();
+                    client.run();
                 } catch (RaftlogException e) {
                     // The client could not even connect, so there was no operation to record.
-                    stop.await(BEFORE_TRYING_AGAIN);
+                    stop.await(RETRY_BACKOFF);
                 } catch (RuntimeException e) {
-                    surprises.add(client.name() + ": " + e);
-                    stop.await(BEFORE_TRYING_AGAIN);
+                    unexpectedFailures.add(client.name() + ": " + e);
+                    stop.await(RETRY_BACKOFF);
                 }
             }
         } catch (InterruptedException e) {
@@ -115,14 +116,14 @@ final class Workload implements AutoCloseable {
     }
 
     /** Exceptions that the client library does not declare. */
-    List<String> surprises() {
-        return List.copyOf(surprises);
+    List<String> unexpectedFailures() {
+        return List.copyOf(unexpectedFailures);
     }
 
     /** Stops all clients and waits for them; returns the names of those that hang. */
     List<String> finish() throws InterruptedException {
         stop.request();
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
         List<String> hanging = new ArrayList<>();
         for (Thread thread : threads) {
             thread.join(
@@ -134,12 +135,12 @@ final class Workload implements AutoCloseable {
         return hanging;
     }
 
-    /** Lets all clients that have stopped make their last operations, at the same time; returns what failed. */
+    /** Lets all clients that have stopped run their last operations, at the same time; returns what failed. */
     List<String> lastOperations() throws InterruptedException {
         Queue<String> failures = new ConcurrentLinkedQueue<>();
         List<Thread> finishing = new ArrayList<>();
         for (int i = 0; i < clients.size(); i++) {
-            Client client = clients.get(i);
+            WorkloadClient client = clients.get(i);
             if (!threads.get(i).isAlive()) {
                 finishing.add(DaemonThreads.create("verify-" + client.name(), () -> {
                     try {

@@ -18,27 +18,27 @@ final class WorkloadCounters {
     private final LongAdder read = new LongAdder();
     private final LongAdder operations = new LongAdder();
     private final Map<String, Activity> activities = new ConcurrentSkipListMap<>();
-    private final AckRate pace;
+    private final AckRate ackRate;
     private volatile long acknowledgedInRampUp;
 
     WorkloadCounters(int partitions, long beganNanos) {
         acknowledged = new AtomicLongArray(partitions);
-        pace = new AckRate(beganNanos);
+        ackRate = new AckRate(beganNanos);
     }
 
-    /** By the name of the workload. */
+    /** The counts of each workload, by its name. */
     Map<String, Activity> activities() {
         return activities;
     }
 
     /** When sends were acknowledged. */
-    AckRate pace() {
-        return pace;
+    AckRate ackRate() {
+        return ackRate;
     }
 
     void acknowledged(int partition, boolean byRetry) {
         acknowledged.incrementAndGet(partition);
-        pace.acknowledged(System.nanoTime());
+        ackRate.acknowledged(System.nanoTime());
         operations.increment();
         if (byRetry) {
             retried.increment();
@@ -47,7 +47,7 @@ final class WorkloadCounters {
 
     /** A valid send ended without an acknowledgement; it is also counted as refused or unknown. */
     void unacknowledged() {
-        pace.unacknowledged(System.nanoTime());
+        ackRate.unacknowledged(System.nanoTime());
     }
 
     void refused() {
@@ -56,7 +56,7 @@ final class WorkloadCounters {
 
     void unknown() {
         unknown.increment();
-        pace.doubtful(System.nanoTime());
+        ackRate.unknownOutcome(System.nanoTime());
     }
 
     /** An operation other than a send succeeded. */
@@ -77,7 +77,7 @@ final class WorkloadCounters {
         return sum;
     }
 
-    /** All clients run from here on, and faults may begin. */
+    /** Called when all clients run, and faults may begin. */
     void endRampUp() {
         acknowledgedInRampUp = acknowledged();
     }

@@ -11,8 +11,8 @@ import java.util.List;
  * @param rate sends per second, over all lanes
  * @param pollers consumers that read every partition
  * @param members of a consumer group
- * @param copiers members of a group that copies the topic in transactions, and as many other producers of transactions if the client
- *     library has them
+ * @param copiers members of a group that copies the topic in transactions, and as many other transactional producers if
+ *     the client library has them
  * @param seed of keys and sizes, and of when clients are replaced
  */
 public record WorkloadPlan(
@@ -63,7 +63,7 @@ public record WorkloadPlan(
         return name.equals(topic) || name.startsWith(ownName(""));
     }
 
-    /** One for each of its topics, this one first. */
+    /** One plan for each topic of the run, this one first. */
     public List<WorkloadPlan> topics() {
         return copiers == 0 ? List.of(this) : List.of(this, copies());
     }
@@ -82,7 +82,7 @@ public record WorkloadPlan(
         return new WorkloadPlan(topic, partitions, replicas, lanes, rate, pollers, members, copiers, seed);
     }
 
-    /** For clusters that have no transactions yet. */
+    /** For clusters at level 1, which has no transactions. */
     public WorkloadPlan withoutTransactions() {
         return new WorkloadPlan(topic, partitions, replicationFactor, lanes, rate, pollers, members, 0, seed);
     }

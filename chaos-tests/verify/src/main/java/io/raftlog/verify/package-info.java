@@ -6,7 +6,7 @@
  *                 │                                  relative to the observed state of the cluster
  * Workload: lanes, pollers, members, end reads ──► HistoryRecorder ──► checker ─┐
  * nodes' logs ──► what no fault explains ───────────────┘                       │
- * Aftermath: heal all, restart all, read all, compare replicas' files ──────────┴─► VerifyResult ──► ReportFolder
+ * Afterward: heal all, restart all, read all, compare replicas' files ──────────┴─► VerifyResult ──► ReportFolder
  * </pre>
  */
 @NullMarked

@@ -22,7 +22,7 @@ class DemoHistoryTest {
     }
 
     @Test
-    void whatIsMissingIsLost() {
+    void aMissingRecordIsLost() {
         DemoVerdict verdict = verdict(Value.of(0), Value.of(1), Value.of(2));
 
         assertThat(verdict.lost()).isEqualTo(1);
@@ -31,7 +31,7 @@ class DemoHistoryTest {
     }
 
     @Test
-    void whatIsThereTwiceIsDuplicated() {
+    void aRecordReadTwiceIsDuplicated() {
         DemoVerdict verdict = verdict(Value.of(0), Value.of(1), Value.of(2), Value.of(3), Value.of(1));
 
         assertThat(verdict.duplicated()).isEqualTo(1);
@@ -40,7 +40,7 @@ class DemoHistoryTest {
     }
 
     @Test
-    void whatLiesBehindLaterRecordsIsOutOfOrder() {
+    void aRecordAfterLaterOnesIsOutOfOrder() {
         DemoVerdict verdict = verdict(Value.of(0), Value.of(2), Value.of(1), Value.of(3));
 
         assertThat(verdict.outOfOrder()).isEqualTo(1);
@@ -49,7 +49,7 @@ class DemoHistoryTest {
     }
 
     @Test
-    void whatComesBackWithOtherBytesIsAltered() {
+    void aRecordWithOtherBytesIsAltered() {
         DemoVerdict verdict = verdict(Value.of(0), Value.of(1), Value.of(2), DAMAGED);
 
         assertThat(verdict.altered()).isEqualTo(1);
@@ -57,7 +57,7 @@ class DemoHistoryTest {
     }
 
     @Test
-    void aRecordIsKnownByItsHeaderOnlyIfItsBytesAreThose() {
+    void aHeaderIdentifiesARecordOnlyIfItsChecksumMatches() {
         byte[] header = DemoHistory.header(record(7)).value();
 
         assertThat(DemoHistory.idOf(header, bytes("key"), bytes("value 7"))).isEqualTo(Value.of(7));
@@ -66,7 +66,7 @@ class DemoHistoryTest {
         assertThat(DemoHistory.idOf(null, bytes("key"), bytes("value 7"))).isEqualTo(DAMAGED);
     }
 
-    /** Of four records acknowledged in their order, and these read from the first offset on. */
+    /** The verdict if four records are acknowledged in order, and these values are read from offset 0. */
     private static DemoVerdict verdict(Value... read) {
         DemoHistory history = new DemoHistory("t", 1);
         for (int id = 0; id < 4; id++) {

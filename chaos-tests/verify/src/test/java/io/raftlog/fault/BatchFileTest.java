@@ -13,25 +13,25 @@ class BatchFileTest {
     private final ByteBuffer three = threeBatches();
 
     @Test
-    void aWholeFileIsWholeAndSoIsOneThatIsBeingWritten() {
-        assertThat(new BatchFile(three).isWhole()).isTrue();
+    void anUndamagedFileIsIntactEvenWhileItIsWritten() {
+        assertThat(new BatchFile(three).isIntact()).isTrue();
         for (int end = 0; end <= three.limit(); end++) {
-            assertThat(new BatchFile(three.duplicate().limit(end)).isWhole())
+            assertThat(new BatchFile(three.duplicate().limit(end)).isIntact())
                     .as("cut at %d", end)
                     .isTrue();
         }
     }
 
     @Test
-    void aFlippedBitIsFoundWhereverItIsPut() {
-        for (int place = 0; place < three.limit(); place++) {
-            int covered = Math.toIntExact(new BatchFile(three).coveredAt(place));
+    void aFlippedBitIsFoundAtAnyPosition() {
+        for (int position = 0; position < three.limit(); position++) {
+            int covered = Math.toIntExact(new BatchFile(three).coveredAt(position));
             ByteBuffer flipped =
                     ByteBuffer.allocate(three.limit()).put(three.duplicate()).flip();
             flipped.put(covered, (byte) (flipped.get(covered) ^ 1));
 
-            assertThat(covered).isGreaterThanOrEqualTo(place);
-            assertThat(new BatchFile(flipped).isWhole()).as("byte %d", covered).isFalse();
+            assertThat(covered).isGreaterThanOrEqualTo(position);
+            assertThat(new BatchFile(flipped).isIntact()).as("byte %d", covered).isFalse();
         }
     }
 

@@ -15,7 +15,7 @@ class FaultKindTest {
     }
 
     @Test
-    void anUnknownNameIsAnsweredWithTheKnownOnes() {
+    void theErrorForAnUnknownNameListsTheKnownOnes() {
         assertThatThrownBy(() -> FaultKind.parse("rain"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("\"rain\"")

@@ -18,17 +18,17 @@ import java.nio.file.StandardOpenOption;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Disks and networks of nodes outlive the process, unless they are taken away whatever happens. */
-@Slow("a cluster on disks and cables")
+/** Mounts and network namespaces outlive the process, so they must be removed even after a failure. */
+@Slow("creates loop devices and network namespaces")
 class TestbedClosingTest {
     @TempDir
     private Path folder;
 
     @Test
-    void disksAndCablesGoEvenIfTheNodesCannotBeStopped() throws Exception {
+    void disksAndCablesAreRemovedEvenIfTheNodesCannotBeStopped() throws Exception {
         assumeTrue(LoopDisk.unavailable().isEmpty(), () -> "no disks: " + LoopDisk.unavailable());
         assumeTrue(NodeCables.unavailable().isEmpty(), () -> "no cables: " + NodeCables.unavailable());
-        NodeCables cables = NodeCables.laidTo(1);
+        NodeCables cables = NodeCables.create(1);
         String namespace =
                 requireNonNull(cables.places().get(1)).networkNamespace().orElseThrow();
         LocalCluster cluster = LocalCluster.create(

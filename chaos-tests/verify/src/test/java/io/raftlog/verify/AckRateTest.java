@@ -9,51 +9,51 @@ class AckRateTest {
     private static final long BEGAN = 7_000;
     private static final long SECOND = 1_000_000_000;
 
-    private final AckRate pace = new AckRate(BEGAN);
+    private final AckRate ackRate = new AckRate(BEGAN);
 
     @Test
-    void acknowledgementsAreCountedInTheSecondInWhichTheyCame() {
-        pace.acknowledged(BEGAN + 1);
-        pace.acknowledged(BEGAN + SECOND - 1);
-        pace.doubtful(BEGAN + 2 * SECOND);
+    void acknowledgementsAreCountedPerSecond() {
+        ackRate.acknowledged(BEGAN + 1);
+        ackRate.acknowledged(BEGAN + SECOND - 1);
+        ackRate.unknownOutcome(BEGAN + 2 * SECOND);
 
-        assertThat(pace.seconds())
+        assertThat(ackRate.seconds())
                 .containsExactly(new AckRate.Second(2, 0), new AckRate.Second(0, 0), new AckRate.Second(0, 1));
     }
 
     @Test
     void theLongestGapIsBetweenTwoAcknowledgementsAndBeginsWithTheFirst() {
-        pace.acknowledged(BEGAN + 5 * SECOND);
-        pace.acknowledged(BEGAN + 6 * SECOND);
-        pace.acknowledged(BEGAN + 9 * SECOND);
-        pace.acknowledged(BEGAN + 10 * SECOND);
+        ackRate.acknowledged(BEGAN + 5 * SECOND);
+        ackRate.acknowledged(BEGAN + 6 * SECOND);
+        ackRate.acknowledged(BEGAN + 9 * SECOND);
+        ackRate.acknowledged(BEGAN + 10 * SECOND);
 
-        assertThat(pace.longestGap()).isEqualTo(Duration.ofSeconds(3));
+        assertThat(ackRate.longestGap()).isEqualTo(Duration.ofSeconds(3));
     }
 
     @Test
-    void whatStopsForGoodHasAGapUpToTheLastSendThatEndedInVain() {
-        pace.acknowledged(BEGAN + SECOND);
-        pace.acknowledged(BEGAN + 2 * SECOND);
-        pace.unacknowledged(BEGAN + 5 * SECOND);
-        pace.unacknowledged(BEGAN + 9 * SECOND);
+    void withoutFurtherAcknowledgementsTheGapEndsAtTheLastFailedSend() {
+        ackRate.acknowledged(BEGAN + SECOND);
+        ackRate.acknowledged(BEGAN + 2 * SECOND);
+        ackRate.unacknowledged(BEGAN + 5 * SECOND);
+        ackRate.unacknowledged(BEGAN + 9 * SECOND);
 
-        assertThat(pace.longestGap()).isEqualTo(Duration.ofSeconds(7));
+        assertThat(ackRate.longestGap()).isEqualTo(Duration.ofSeconds(7));
     }
 
     @Test
-    void theGapGoesOnToTheNextAcknowledgement() {
-        pace.acknowledged(BEGAN + SECOND);
-        pace.unacknowledged(BEGAN + 2 * SECOND);
-        pace.acknowledged(BEGAN + 4 * SECOND);
+    void aGapLastsUntilTheNextAcknowledgement() {
+        ackRate.acknowledged(BEGAN + SECOND);
+        ackRate.unacknowledged(BEGAN + 2 * SECOND);
+        ackRate.acknowledged(BEGAN + 4 * SECOND);
 
-        assertThat(pace.longestGap()).isEqualTo(Duration.ofSeconds(3));
+        assertThat(ackRate.longestGap()).isEqualTo(Duration.ofSeconds(3));
     }
 
     @Test
     void oneAcknowledgementHasNoGap() {
-        pace.acknowledged(BEGAN + SECOND);
+        ackRate.acknowledged(BEGAN + SECOND);
 
-        assertThat(pace.longestGap()).isZero();
+        assertThat(ackRate.longestGap()).isZero();
     }
 }

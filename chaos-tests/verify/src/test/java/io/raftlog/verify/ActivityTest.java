@@ -15,7 +15,7 @@ class ActivityTest {
     }
 
     @Test
-    void whatIsEnoughForAShortRunIsNotForALongOne() {
+    void aLongerRunRequiresMoreActivity() {
         Activity activity = new Activity().require("rounds").requireEvery(Duration.ofMinutes(12), "deleted");
 
         activity.add("rounds", 2);

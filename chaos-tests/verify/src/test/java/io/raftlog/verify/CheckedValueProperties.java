@@ -13,7 +13,7 @@ import net.jqwik.api.constraints.StringLength;
 
 class CheckedValueProperties {
     @Property
-    void itComesBackAsItWas(
+    void encodingRoundTrips(
             @ForAll long value, @ForAll @StringLength(max = 60) String text, @ForAll @IntRange(max = 900) int padding) {
         var sent = new CheckedValue(value, encodable(text), padding);
 
@@ -21,17 +21,19 @@ class CheckedValueProperties {
     }
 
     @Property
-    void oneChangedBitIsNoticed(
-            @ForAll long value, @ForAll @IntRange(max = 100) int padding, @ForAll @IntRange(max = 10_000) int place) {
+    void aFlippedBitIsDetected(
+            @ForAll long value,
+            @ForAll @IntRange(max = 100) int padding,
+            @ForAll @IntRange(max = 10_000) int position) {
         byte[] bytes = new CheckedValue(value, "key", padding).encode();
-        int bit = place % (bytes.length * Byte.SIZE);
+        int bit = position % (bytes.length * Byte.SIZE);
         bytes[bit / Byte.SIZE] ^= (byte) (1 << bit % Byte.SIZE);
 
         assertThat(CheckedValue.decode(bytes)).isEmpty();
     }
 
     @Property
-    void aPartOfItIsNoticed(@ForAll long value, @ForAll @IntRange(max = 100) int padding, @ForAll @IntRange int cut) {
+    void truncationIsDetected(@ForAll long value, @ForAll @IntRange(max = 100) int padding, @ForAll @IntRange int cut) {
         byte[] bytes = new CheckedValue(value, "key", padding).encode();
         byte[] part = Arrays.copyOf(bytes, Math.floorMod(cut, bytes.length));
 
@@ -39,7 +41,7 @@ class CheckedValueProperties {
     }
 
     @Property
-    void anyBytesAreRefusedQuietly(@ForAll @Size(max = 100) byte[] bytes) {
+    void randomBytesAreRefusedWithoutAnException(@ForAll @Size(max = 100) byte[] bytes) {
         assertThat(CheckedValue.decode(bytes)).isEmpty();
     }
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members of a group and sends, as a run records them. */
+/** The checker with the settings of a run, on commits and sends as the workloads record them. */
 class CheckerResultTest {
     private static final String GROUP = "verify";
     private static final TopicPartition MOVED = new TopicPartition("orders", 0);
@@ -40,62 +40,62 @@ class CheckerResultTest {
     }
 
     @Test
-    void aCommitOfWhatAnotherMemberHasBeenGivenSinceIsFound() throws IOException {
+    void aCommitForAReassignedPartitionIsAZombieCommit() throws IOException {
         committed(SLOW, 3, MOVED);
 
-        CheckerResult judgement = judgement();
+        CheckerResult result = check();
 
-        assertThat(judgement.verdict()).isEqualTo("invalid");
-        assertThat(judgement.anomalies()).containsOnly(Map.entry("zombie-commit", 1L));
-        assertThat(judgement.examples())
+        assertThat(result.verdict()).isEqualTo("invalid");
+        assertThat(result.anomalies()).containsOnly(Map.entry("zombie-commit", 1L));
+        assertThat(result.examples())
                 .singleElement()
                 .asString()
                 .contains(
-                        "verify orders/0: a commit of generation 3 was accepted after generation 4 had been given it");
+                        "verify orders/0: a commit of generation 3 was accepted after generation 4 was assigned the partition");
     }
 
     @Test
-    void aMemberThatIsBehindCommitsWhatItStillHas() throws IOException {
+    void aMemberWithAnOldEpochMayCommitThePartitionsItStillOwns() throws IOException {
         committed(SLOW, 3, KEPT);
         committed(NEXT, 4, MOVED);
 
-        assertThat(judgement().verdict()).isEqualTo("valid");
+        assertThat(check().verdict()).isEqualTo("valid");
     }
 
     @Test
-    void aMemberThatJoinsAgainHasNoGeneration() throws IOException {
+    void aRejoiningMemberHasNoGeneration() throws IOException {
         committed(SLOW, 0, MOVED);
 
-        assertThat(judgement().verdict()).isEqualTo("valid");
+        assertThat(check().verdict()).isEqualTo("valid");
     }
 
     @Test
-    void aClusterThatTakesNothingToTheEndIsUnavailable() throws IOException {
+    void aClusterThatAcknowledgesNothingUntilTheEndIsUnavailable() throws IOException {
         sent(1);
-        inVain(2, ErrorCode.NOT_SENT);
+        failedSend(2, ErrorCode.NOT_SENT);
 
-        assertThat(judgement().anomalies()).containsOnly(Map.entry("unavailable", 1L));
+        assertThat(check().anomalies()).containsOnly(Map.entry("unavailable", 1L));
     }
 
     @Test
-    void aClusterThatRefusesWhatIsTooLargeIsNot() throws IOException {
+    void refusingAnOversizedRecordIsNotUnavailability() throws IOException {
         sent(1);
-        inVain(2, ErrorCode.RECORD_TOO_LARGE);
+        failedSend(2, ErrorCode.RECORD_TOO_LARGE);
 
-        assertThat(judgement().verdict()).isEqualTo("valid");
+        assertThat(check().verdict()).isEqualTo("valid");
     }
 
     private void sent(long value) {
-        recorder.invoke(SENDING, "send", Journal.asked(KEPT, value), Details.NONE);
+        recorder.invoke(SENDING, "send", Journal.sendRequest(KEPT, value), Details.NONE);
         recorder.ok(SENDING, "send", Journal.sent(KEPT, 0, value), Details.NONE);
     }
 
-    /** After a long time. */
-    private void inVain(long value, ErrorCode error) {
-        EventPayload asked = Journal.asked(KEPT, value);
-        recorder.invoke(SENDING, "send", asked, Details.NONE);
+    /** Records a send that fails after a minute. */
+    private void failedSend(long value, ErrorCode error) {
+        EventPayload request = Journal.sendRequest(KEPT, value);
+        recorder.invoke(SENDING, "send", request, Details.NONE);
         clock.addAndGet(Duration.ofMinutes(1).toNanos());
-        recorder.fail(SENDING, "send", asked, Details.of("err", error.name()));
+        recorder.fail(SENDING, "send", request, Details.of("err", error.name()));
     }
 
     private void joined(int member, long epoch, TopicPartition... partitions) {
@@ -113,7 +113,7 @@ class CheckerResultTest {
         recorder.ok(member, function, payload, details);
     }
 
-    private CheckerResult judgement() throws IOException {
+    private CheckerResult check() throws IOException {
         recorder.close();
         return CheckerResult.of(folder.resolve("history.jsonl"), CheckerResult.config(GROUP));
     }

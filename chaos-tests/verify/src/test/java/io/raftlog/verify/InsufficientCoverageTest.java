@@ -8,11 +8,11 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class InsufficientCoverageTest {
-    private static final long ENOUGH = InsufficientCoverage.LEAST_ACKNOWLEDGED;
+    private static final long ENOUGH = InsufficientCoverage.MIN_ACKNOWLEDGED;
     private static final Map<String, Long> READ = Map.of("a", 1L);
 
     @Test
-    void aRunWithSendsAFaultThatBitAndAFinalReadIsWorthSomething() {
+    void sendsAnEffectiveFaultAndAFinalReadAreSufficient() {
         assertThat(InsufficientCoverage.reasons(ENOUGH, true, List.of(fault(false), fault(true)), READ))
                 .isEmpty();
         assertThat(InsufficientCoverage.reasons(ENOUGH, false, List.of(), READ))
@@ -21,7 +21,7 @@ class InsufficientCoverageTest {
     }
 
     @Test
-    void anyOfTheseMakesItWorthNothing() {
+    void eachShortfallIsReported() {
         assertThat(InsufficientCoverage.reasons(ENOUGH - 1, false, List.of(), READ))
                 .hasSize(1);
         assertThat(InsufficientCoverage.reasons(ENOUGH, true, List.of(), READ))
@@ -32,7 +32,7 @@ class InsufficientCoverageTest {
                 .containsExactly("the final read found nothing in b");
     }
 
-    private static InjectedFault fault(boolean bit) {
-        return new InjectedFault("cut", "a cut", Set.of(1), bit, 0, 1, 2, "");
+    private static InjectedFault fault(boolean effective) {
+        return new InjectedFault("cut", "a cut", Set.of(1), effective, 0, 1, 2, "");
     }
 }

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The workloads of Kafka's client against a node in this process, where a mutant reaches it. */
+/** The workloads of Kafka's client against a node in this JVM, so that mutants apply to the node. */
 @Slow("verifies a node for ten seconds, and restarts it")
 class KafkaWorkloadsTest {
     private static final String RAFT = "127.0.0.1:22381";
@@ -43,8 +43,8 @@ class KafkaWorkloadsTest {
             node[0].ready().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
 
             VerifyResult result = Verification.run(clients, TIMEOUT, plan, step -> {
-                // As in a cluster of verify's own, the last operations find new leaders.
-                if (step.equals("reading everything")) {
+                // As in a run with a testbed, the last operations happen in a new leader epoch.
+                if (step.equals("reading all topics")) {
                     node[0].close();
                     node[0] = start();
                 }
@@ -52,7 +52,7 @@ class KafkaWorkloadsTest {
 
             assertThat(result.examples()).isEmpty();
             assertThat(result.problems()).isEmpty();
-            // On a slow machine the clients that every run has may do too little in ten seconds.
+            // On a slow machine the common clients may do too little in ten seconds.
             assertThat(result.vacuous())
                     .noneMatch(reason -> result.workloads().keySet().stream().anyMatch(reason::startsWith));
             assertThat(result.workloads())

@@ -23,7 +23,7 @@ class ReplicaComparisonTest {
     private Path folder;
 
     @Test
-    void theSameBytesAreEqualWhereverOneFileEnds() throws IOException {
+    void segmentBoundariesAreIgnored() throws IOException {
         write(1, "p", 0, "abc");
         write(1, "p", 3, "def");
         write(2, "p", 0, "abcdef");
@@ -51,7 +51,7 @@ class ReplicaComparisonTest {
         assertThat(compare().differences()).singleElement().asString().contains("6 bytes", "other 3");
     }
 
-    /** Without a line of it, readers take aborted records for committed ones. */
+    /** If an entry of this index is missing, consumers read aborted records. */
     @Test
     void anIndexOfAbortedTransactionsThatDiffersIsFound() throws IOException {
         write(1, "p", 0, "abc");
@@ -72,7 +72,7 @@ class ReplicaComparisonTest {
     }
 
     @Test
-    void whatOneReplicaHasDeletedIsNotCompared() throws IOException {
+    void recordsThatOneReplicaHasDeletedAreNotCompared() throws IOException {
         writeRecords(1, 0, "a=1", "b=2", "c=3");
         writeRecords(2, 1, "b=2", "c=3");
 
@@ -81,7 +81,7 @@ class ReplicaComparisonTest {
     }
 
     @Test
-    void whatNoReplicaHasDeletedIsCompared() throws IOException {
+    void recordsThatAllReplicasRetainAreCompared() throws IOException {
         writeRecords(1, 0, "a=1", "b=2", "c=3");
         writeRecords(2, 1, "b=2", "c=4");
 
@@ -112,7 +112,7 @@ class ReplicaComparisonTest {
     }
 
     @Test
-    void whatIsLeftOfADeletedTopicIsIgnored() throws IOException {
+    void filesOfADeletedTopicAreIgnored() throws IOException {
         write(1, "p", 0, "abc");
         write(1, "deleted", 0, "abc");
         write(2, "deleted", 0, "x");

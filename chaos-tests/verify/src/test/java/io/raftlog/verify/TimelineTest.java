@@ -54,7 +54,7 @@ class TimelineTest {
     }
 
     @Test
-    void whatIsSaidOfAFaultCannotBreakThePicture() throws Exception {
+    void descriptionsAreEscaped() throws Exception {
         var fault = new InjectedFault("kill", "<b> & \"c\"", Set.of(1), true, 0, 1, 2, "]]>");
 
         assertThat(draw(new Timeline(0, List.of(fault), List.of()))

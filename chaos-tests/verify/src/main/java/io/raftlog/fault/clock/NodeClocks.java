@@ -31,7 +31,7 @@ public final class NodeClocks {
 
     private static final String SOURCE = "clock.c";
     private static final List<String> COMPILER = List.of("cc", "-shared", "-fPIC", "-O2", "-o");
-    private static final Duration TRIED = Duration.ofDays(400);
+    private static final Duration PROBE_OFFSET = Duration.ofDays(400);
 
     private final Map<Integer, NodePreload> nodes;
 
@@ -39,50 +39,50 @@ public final class NodeClocks {
         this.nodes = nodes;
     }
 
-    /** Why clocks cannot be set on this machine; empty if they can. Tried once. */
+    /** Why clocks cannot be set on this machine; empty if they can. The result is cached. */
     public static Optional<String> unavailable() {
         return Probe.UNAVAILABLE;
     }
 
     private static final class Probe {
-        static final Optional<String> UNAVAILABLE = findOut();
+        static final Optional<String> UNAVAILABLE = probe();
     }
 
-    private static Optional<String> findOut() {
-        if (!SystemTool.isThere(COMPILER.get(0))) {
-            return Optional.of("no C compiler (cc) is installed, which would make a clock for a node");
+    private static Optional<String> probe() {
+        if (!SystemTool.isInstalled(COMPILER.get(0))) {
+            return Optional.of("no C compiler (cc) is installed");
         }
         try {
             Path folder = Files.createTempDirectory("raftlog-clock");
-            var tried = new NodePreload(folder);
+            var preload = new NodePreload(folder);
             try {
-                long before = secondsBy(tried);
-                fit(tried);
-                set(tried, TRIED);
-                boolean jumped = secondsBy(tried) - before >= TRIED.toSeconds();
+                long before = epochSeconds(preload);
+                install(preload);
+                set(preload, PROBE_OFFSET);
+                boolean jumped = epochSeconds(preload) - before >= PROBE_OFFSET.toSeconds();
                 return jumped ? Optional.empty() : Optional.of("a preloaded library does not change a process's clock");
             } finally {
-                tried.delete();
+                preload.delete();
                 Files.deleteIfExists(folder);
             }
         } catch (IOException | UncheckedIOException | NumberFormatException e) {
             // If preloading fails, the program may print an error instead of the time.
-            return Optional.of("no clock can be made for a node: " + e.getMessage());
+            return Optional.of("cannot build the clock library: " + e.getMessage());
         }
     }
 
     /** The clock of a process that is started like a node. */
-    private static long secondsBy(NodePreload preload) {
+    private static long epochSeconds(NodePreload preload) {
         return Long.parseLong(SystemTool.run(preload.environment(), List.of("date", "+%s")));
     }
 
     /** Gives each of these nodes a clock from its next start on. It shows the machine's time at first. */
-    public static NodeClocks fittedTo(Map<Integer, NodePreload> nodes) {
-        nodes.values().forEach(NodeClocks::fit);
+    public static NodeClocks install(Map<Integer, NodePreload> nodes) {
+        nodes.values().forEach(NodeClocks::install);
         return new NodeClocks(Map.copyOf(nodes));
     }
 
-    private static void fit(NodePreload preload) {
+    private static void install(NodePreload preload) {
         try (InputStream text = NodeClocks.class.getResourceAsStream(SOURCE)) {
             Files.createDirectories(preload.folder());
             Files.write(preload.source(), Objects.requireNonNull(text, SOURCE).readAllBytes());
@@ -92,7 +92,7 @@ public final class NodeClocks {
                     List.of(preload.library().toString(), preload.source().toString(), "-ldl"));
             SystemTool.run(command);
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot make a clock in " + preload.folder(), e);
+            throw new UncheckedIOException("cannot build the clock library in " + preload.folder(), e);
         }
     }
 

@@ -20,7 +20,7 @@ public final class LoopDisk implements AutoCloseable {
     /**
      * {@code EXT4_IOC_SHUTDOWN} with {@code EXT4_GOING_FLAGS_NOLOGFLUSH}: immediately, and without writing the journal.
      */
-    private static final String CUT = """
+    private static final String SHUTDOWN_SCRIPT = """
             import fcntl, os, struct, sys
             for fd in [os.open(path, os.O_RDONLY) for path in sys.argv[1:]]:
                 fcntl.ioctl(fd, 0x8004587D, struct.pack('I', 2))
@@ -28,7 +28,7 @@ public final class LoopDisk implements AutoCloseable {
 
     private static final List<String> PROGRAMS = List.of("mkfs.ext4", "mount", "umount", "fallocate", "python3");
     /** The last part, which the file system may need for itself, is filled in small steps. */
-    private static final long FILLED_SLOWLY_BYTES = 8 << 20;
+    private static final long TAIL_BYTES = 8 << 20;
 
     private final Path image;
     private final Path mountPoint;
@@ -40,16 +40,16 @@ public final class LoopDisk implements AutoCloseable {
         this.mountPoint = mountPoint;
     }
 
-    /** Why there can be no such disks on this machine; empty if there can. Tried once. */
+    /** Why this machine cannot have such disks; empty if it can. The result is cached. */
     public static Optional<String> unavailable() {
         return Probe.UNAVAILABLE;
     }
 
     private static final class Probe {
-        static final Optional<String> UNAVAILABLE = findOut();
+        static final Optional<String> UNAVAILABLE = probe();
     }
 
-    private static Optional<String> findOut() {
+    private static Optional<String> probe() {
         Optional<String> missing = SystemTool.missingFor("mounting", PROGRAMS);
         if (missing.isPresent()) {
             return missing;
@@ -68,19 +68,19 @@ public final class LoopDisk implements AutoCloseable {
             }
             return Optional.empty();
         } catch (IOException | UncheckedIOException e) {
-            return Optional.of("no ext4 in a file can be mounted and cut off: " + e.getMessage());
+            return Optional.of("cannot mount and shut down an ext4 image: " + e.getMessage());
         }
     }
 
     /** Creates an empty disk and mounts it. */
     public static LoopDisk create(Path image, Path mountPoint, long bytes) {
         LoopDisk disk = new LoopDisk(image, mountPoint);
-        disk.make(bytes);
+        disk.formatAndMount(bytes);
         return disk;
     }
 
     /** Creates an empty file system and mounts it. */
-    void make(long bytes) {
+    void formatAndMount(long bytes) {
         format(bytes);
         mount();
     }
@@ -110,7 +110,7 @@ public final class LoopDisk implements AutoCloseable {
     /** Mounts the disk. The journal is written rarely, so that a power cut loses as much as possible. */
     public synchronized void mount() {
         if (closed) {
-            throw new IllegalStateException(mountPoint + " is taken out for good");
+            throw new IllegalStateException(mountPoint + " is closed");
         }
         SystemTool.run("mount", "-o", "loop,commit=300", image.toString(), mountPoint.toString());
         mounted = true;
@@ -126,7 +126,7 @@ public final class LoopDisk implements AutoCloseable {
 
     /** Cuts the power of all these disks at the same moment. All later accesses fail. */
     public static void cutPower(List<LoopDisk> disks) {
-        List<String> command = new ArrayList<>(List.of("python3", "-c", CUT));
+        List<String> command = new ArrayList<>(List.of("python3", "-c", SHUTDOWN_SCRIPT));
         disks.forEach(disk -> command.add(disk.mountPoint.toString()));
         SystemTool.run(command);
     }
@@ -143,10 +143,10 @@ public final class LoopDisk implements AutoCloseable {
     /** Fills the disk until this many bytes are free. */
     public void fillTo(long freeBytes) {
         Path filler = mountPoint.resolve("filler");
-        long atOnce = free() - freeBytes - FILLED_SLOWLY_BYTES;
-        if (atOnce > 0) {
+        long bulk = free() - freeBytes - TAIL_BYTES;
+        if (bulk > 0) {
             // Allocates space without writing, so the image does not grow.
-            SystemTool.run("fallocate", "-o", "" + sizeOf(filler), "-l", "" + atOnce, filler.toString());
+            SystemTool.run("fallocate", "-o", "" + sizeOf(filler), "-l", "" + bulk, filler.toString());
         }
         byte[] block = new byte[1 << 16];
         try (RandomAccessFile file = new RandomAccessFile(filler.toFile(), "rw")) {
@@ -182,7 +182,7 @@ public final class LoopDisk implements AutoCloseable {
         }
     }
 
-    /** Unmounts the disk for good, even if another thread is about to mount it. */
+    /** Unmounts the disk permanently, even if another thread is about to mount it. */
     @Override
     public synchronized void close() {
         closed = true;

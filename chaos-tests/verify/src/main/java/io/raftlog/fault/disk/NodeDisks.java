@@ -1,6 +1,6 @@
 package io.raftlog.fault.disk;
 
-import io.raftlog.fault.system.Undoing;
+import io.raftlog.fault.system.CleanupSteps;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -36,8 +36,9 @@ public final class NodeDisks implements AutoCloseable {
     public static NodeDisks mountedAt(Map<Integer, Path> data, Path images, long bytes) {
         NodeDisks disks = new NodeDisks(new TreeMap<>(), Optional.of(images));
         try {
-            data.forEach((node, place) -> disks.disks.put(node, new LoopDisk(images.resolve("disk-" + node), place)));
-            disks.disks.values().forEach(disk -> disk.make(bytes));
+            data.forEach((node, mountPoint) ->
+                    disks.disks.put(node, new LoopDisk(images.resolve("disk-" + node), mountPoint)));
+            disks.disks.values().forEach(disk -> disk.formatAndMount(bytes));
             return disks;
         } catch (RuntimeException e) {
             disks.close();
@@ -58,10 +59,11 @@ public final class NodeDisks implements AutoCloseable {
         return disks.values();
     }
 
-    /** Unmounts all disks for good; no file on them may be open. The images remain. */
+    /** Unmounts all disks permanently; no file on them may be open. The images remain. */
     @Override
     public void close() {
-        Undoing.all(disks.values().stream().map(disk -> (Runnable) disk::close).toList());
+        CleanupSteps.runAll(
+                disks.values().stream().map(disk -> (Runnable) disk::close).toList());
     }
 
     /** Deletes the images of unmounted disks. */

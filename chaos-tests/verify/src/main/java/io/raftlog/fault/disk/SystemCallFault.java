@@ -20,16 +20,18 @@ public final class SystemCallFault implements AutoCloseable {
         this.strace = strace;
     }
 
-    /** Why this is not possible on this machine; empty if it is. Tried once, by tracing a process that does nothing. */
+    /**
+     * Why this is not possible on this machine; empty if it is. Probed once, by tracing a process that does nothing.
+     */
     public static Optional<String> unavailable() {
         return Probe.UNAVAILABLE;
     }
 
     private static final class Probe {
-        static final Optional<String> UNAVAILABLE = findOut();
+        static final Optional<String> UNAVAILABLE = probe();
 
-        private static Optional<String> findOut() {
-            if (!SystemTool.isThere("strace")) {
+        private static Optional<String> probe() {
+            if (!SystemTool.isInstalled("strace")) {
                 return Optional.of("strace is not installed");
             }
             try {

@@ -1,7 +1,7 @@
 package io.raftlog.fault.net;
 
+import io.raftlog.fault.system.CleanupSteps;
 import io.raftlog.fault.system.SystemTool;
-import io.raftlog.fault.system.Undoing;
 import io.raftlog.tools.cluster.NodePlace;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -27,10 +27,10 @@ public final class NodeCables implements AutoCloseable {
     private static final AtomicInteger NUMBERS = new AtomicInteger();
     private static final List<String> PROGRAMS = List.of("ip", "nsenter");
     /** Within 10.0.0.0/8, in a range that is hardly ever used. */
-    private static final String NETS = "10.213.";
+    private static final String SUBNET_PREFIX = "10.213.";
 
-    private static final int NETS_COUNT = 256;
-    private static final int OWN_NUMBER = 254;
+    private static final int SUBNET_COUNT = 256;
+    private static final int HOST_NUMBER = 254;
 
     /**
      * The bridge's name, and the prefix of the names of cables and namespaces. An interface name has at most 15
@@ -47,43 +47,43 @@ public final class NodeCables implements AutoCloseable {
         this.places = places;
     }
 
-    /** Why there can be no such networks on this machine; empty if there can. Tried once. */
+    /** Why this machine cannot have such networks; empty if it can. The result is cached. */
     public static Optional<String> unavailable() {
         return Probe.UNAVAILABLE;
     }
 
     private static final class Probe {
-        static final Optional<String> UNAVAILABLE = findOut();
+        static final Optional<String> UNAVAILABLE = probe();
 
-        private static Optional<String> findOut() {
-            Optional<String> missing = SystemTool.missingFor("making network namespaces", PROGRAMS);
+        private static Optional<String> probe() {
+            Optional<String> missing = SystemTool.missingFor("creating network namespaces", PROGRAMS);
             if (missing.isPresent()) {
                 return missing;
             }
-            try (NodeCables cables = laidTo(1)) {
+            try (NodeCables cables = create(1)) {
                 cables.pull(1);
                 cables.plug(1);
                 SystemTool.run("nsenter", "--net=/run/netns/" + cables.cable(1), "true");
                 return Optional.empty();
             } catch (UncheckedIOException e) {
-                return Optional.of("no network namespace can be made: " + e.getMessage());
+                return Optional.of("cannot create a network namespace: " + e.getMessage());
             }
         }
     }
 
     /** Creates cables to the nodes 1 to {@code nodes}. */
-    public static NodeCables laidTo(int nodes) {
+    public static NodeCables create(int nodes) {
         String inUse = SystemTool.run("ip", "-o", "-4", "addr", "show");
         String name = "rl" + Long.toString(ProcessHandle.current().pid(), 36) + "x" + NUMBERS.incrementAndGet();
-        int first = new Random().nextInt(NETS_COUNT);
-        String net = IntStream.range(0, NETS_COUNT)
-                .mapToObj(next -> NETS + (first + next) % NETS_COUNT + ".")
+        int first = new Random().nextInt(SUBNET_COUNT);
+        String net = IntStream.range(0, SUBNET_COUNT)
+                .mapToObj(next -> SUBNET_PREFIX + (first + next) % SUBNET_COUNT + ".")
                 .filter(free -> !inUse.contains(" " + free))
                 .findFirst()
-                .orElseThrow(() -> new IllegalStateException("all of " + NETS + "0.0/16 is in use"));
+                .orElseThrow(() -> new IllegalStateException("all of " + SUBNET_PREFIX + "0.0/16 is in use"));
         var cables = new NodeCables(name, net, new TreeMap<>());
         try {
-            cables.lay(nodes);
+            cables.setUp(nodes);
             return cables;
         } catch (RuntimeException e) {
             cables.close();
@@ -91,9 +91,9 @@ public final class NodeCables implements AutoCloseable {
         }
     }
 
-    private void lay(int nodes) {
+    private void setUp(int nodes) {
         SystemTool.run("ip", "link", "add", name, "type", "bridge");
-        SystemTool.run("ip", "addr", "add", net + OWN_NUMBER + "/24", "dev", name);
+        SystemTool.run("ip", "addr", "add", net + HOST_NUMBER + "/24", "dev", name);
         SystemTool.run("ip", "link", "set", name, "up");
         for (int node = 1; node <= nodes; node++) {
             String namespace = cable(node);
@@ -122,7 +122,7 @@ public final class NodeCables implements AutoCloseable {
 
     /** This machine's address for the nodes; empty for {@link #NONE}. */
     public Optional<String> host() {
-        return net.isEmpty() ? Optional.empty() : Optional.of(net + OWN_NUMBER);
+        return net.isEmpty() ? Optional.empty() : Optional.of(net + HOST_NUMBER);
     }
 
     /** Disconnects the node: all packets from and to it are lost. */
@@ -164,6 +164,6 @@ public final class NodeCables implements AutoCloseable {
             steps.add(() -> SystemTool.run("ip", "link", "del", name));
         }
         places.clear();
-        Undoing.all(steps);
+        CleanupSteps.runAll(steps);
     }
 }

@@ -19,11 +19,11 @@ import java.util.concurrent.TimeoutException;
 
 /** Runs programs of the operating system. */
 public final class SystemTool {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private SystemTool() {}
 
-    public static boolean isThere(String program) {
+    public static boolean isInstalled(String program) {
         return Arrays.stream(System.getenv().getOrDefault("PATH", "").split(":"))
                 .anyMatch(folder -> Files.isExecutable(Path.of(folder, program)));
     }
@@ -33,10 +33,10 @@ public final class SystemTool {
         String user = System.getProperty("user.name");
         return "root".equals(user)
                 ? programs.stream()
-                        .filter(program -> !isThere(program))
+                        .filter(program -> !isInstalled(program))
                         .findFirst()
                         .map(program -> program + " is not installed")
-                : Optional.of(what + " takes root, this is " + user);
+                : Optional.of(what + " needs root, but the user is " + user);
     }
 
     /** Returns the program's output; throws if it failed. */
@@ -50,17 +50,17 @@ public final class SystemTool {
 
     /** @param environment variables to add to those of this process */
     public static String run(Map<String, String> environment, List<String> command) {
-        return run(LIMIT, environment, command);
+        return run(TIMEOUT, environment, command);
     }
 
-    /** @param limit after which the program is killed, and this throws */
-    static String run(Duration limit, Map<String, String> environment, List<String> command) {
+    /** @param timeout after which the program is killed, and this throws */
+    static String run(Duration timeout, Map<String, String> environment, List<String> command) {
         var builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().putAll(environment);
         try {
             Process process = builder.start();
             try {
-                return printedBy(process, limit, String.join(" ", command));
+                return outputOf(process, timeout, String.join(" ", command));
             } finally {
                 process.destroyForcibly();
             }
@@ -72,15 +72,15 @@ public final class SystemTool {
         }
     }
 
-    private static String printedBy(Process process, Duration limit, String command)
+    private static String outputOf(Process process, Duration timeout, String command)
             throws IOException, InterruptedException {
-        long until = System.nanoTime() + limit.toNanos();
+        long until = System.nanoTime() + timeout.toNanos();
         process.getOutputStream().close();
         // On another thread, because reading the output of a hanging program would hang, too.
-        var printed = new FutureTask<>(() -> new String(process.getInputStream().readAllBytes(), UTF_8).strip());
-        DaemonThreads.start("output of " + command, printed);
+        var output = new FutureTask<>(() -> new String(process.getInputStream().readAllBytes(), UTF_8).strip());
+        DaemonThreads.start("output of " + command, output);
         try {
-            String text = printed.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+            String text = output.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
             if (!process.waitFor(until - System.nanoTime(), TimeUnit.NANOSECONDS)) {
                 throw new TimeoutException();
             }
@@ -89,7 +89,7 @@ public final class SystemTool {
             }
             return text;
         } catch (TimeoutException e) {
-            throw new IOException(command + " did not end within " + limit.toSeconds() + " s", e);
+            throw new IOException(command + " did not end within " + timeout.toSeconds() + " s", e);
         } catch (ExecutionException e) {
             throw new IOException(command + ": " + e.getCause(), e);
         }

@@ -40,7 +40,7 @@ public final class DemoCommand extends Subcommand {
     @Option(
             names = "--input",
             paramLabel = "FILE",
-            description = "Send the lines of this file instead, some million at most. Gzip is unpacked.")
+            description = "Send the lines of this file instead, a few million at most. Gzip is unpacked.")
     @Nullable
     Path input;
 
@@ -54,25 +54,25 @@ public final class DemoCommand extends Subcommand {
     @Override
     protected ExitCode run() throws Exception {
         logOnly("ERROR");
-        check();
+        validateOptions();
         Demo demo = demo();
         demo.announce();
         long begun = System.nanoTime();
-        Temporary<LocalCluster> cluster = AnyPorts.start(this::started);
-        Duration start = Duration.ofNanos(System.nanoTime() - begun);
-        boolean clean = false;
+        TemporaryResource<LocalCluster> cluster = AnyPorts.start(this::start);
+        Duration startTime = Duration.ofNanos(System.nanoTime() - begun);
+        boolean passed = false;
         try {
-            DemoResult result = demo.run(cluster.get(), start);
+            DemoResult result = demo.run(cluster.get(), startTime);
             output().print(result, Demo::lines);
-            clean = result.verdict().passed();
-            return clean ? ExitCode.OK : ExitCode.CHECK_FAILED;
+            passed = result.verdict().passed();
+            return passed ? ExitCode.OK : ExitCode.CHECK_FAILED;
         } finally {
-            finish(cluster, clean);
+            finish(cluster, passed);
         }
     }
 
-    private Temporary<LocalCluster> started(int firstPort) throws IOException {
-        Temporary<LocalCluster> cluster = Temporary.made(() -> created(firstPort), LocalCluster::destroy);
+    private TemporaryResource<LocalCluster> start(int firstPort) throws IOException {
+        TemporaryResource<LocalCluster> cluster = TemporaryResource.of(() -> create(firstPort), LocalCluster::destroy);
         try {
             cluster.get().start(Demo.START_TIMEOUT, ready -> {});
             return cluster;
@@ -86,18 +86,18 @@ public final class DemoCommand extends Subcommand {
         }
     }
 
-    private static LocalCluster created(int firstPort) throws IOException {
+    private static LocalCluster create(int firstPort) throws IOException {
         return LocalCluster.create(
                 Files.createTempDirectory("raftlog-demo-"),
                 LocalCluster.Layout.DEFAULT.withNodes(NODES).withFirstPort(firstPort));
     }
 
-    private void check() {
+    private void validateOptions() {
         if (records < 2 || keys < 1) {
             throw CommandFailure.usage("--records must be at least 2 and --keys at least 1");
         }
         if ((input == null) != (keyField == null)) {
-            throw CommandFailure.usage("--input and --key-field belong together");
+            throw CommandFailure.usage("--input and --key-field must be used together");
         }
         if (input != null && !Files.isReadable(stdio().directory().resolve(input))) {
             throw CommandFailure.of(ErrorCode.NOT_FOUND, "cannot read " + input);
@@ -106,16 +106,16 @@ public final class DemoCommand extends Subcommand {
 
     private Demo demo() {
         if (input == null || keyField == null) {
-            return Demo.generated(records, keys, this::tell);
+            return Demo.generated(records, keys, this::progress);
         }
         try {
-            return Demo.ofFile(stdio().directory().resolve(input), keyField, this::tell);
+            return Demo.ofFile(stdio().directory().resolve(input), keyField, this::progress);
         } catch (IOException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
         }
     }
 
-    private void tell(String line) {
+    private void progress(String line) {
         if (output().format().isText()) {
             print(line);
         } else {
@@ -124,13 +124,13 @@ public final class DemoCommand extends Subcommand {
     }
 
     /** After a failure, data and logs are kept for inspection. */
-    private void finish(Temporary<LocalCluster> cluster, boolean clean) {
+    private void finish(TemporaryResource<LocalCluster> cluster, boolean passed) {
         if (keep) {
             cluster.finish(kept -> {
-                say("        the cluster runs on:  export RAFTLOG_DATA=" + kept.root());
+                say("        the cluster keeps running:  export RAFTLOG_DATA=" + kept.root());
                 say("        then:  raftlog local status     raftlog consume demo -n 3     raftlog local destroy");
             });
-        } else if (clean) {
+        } else if (passed) {
             cluster.remove();
         } else {
             cluster.finish(kept -> {

@@ -39,40 +39,29 @@ import picocli.CommandLine.Option;
         description = {
             "Inject faults into a cluster while clients use it, and check what they saw.",
             "",
-            "Three nodes, or as many as asked for, are started in a temporary directory, with proxies between them."
+            "Three nodes, or as many as --nodes says, are started in a temporary directory, with proxies between them."
                     + " While producers, consumers, a"
-                    + " consumer group and transactions are at work, one node at a time is killed, paused, cut off and so on, sometimes by two"
+                    + " consumer group and transactions are running, one node at a time is killed, paused, cut off and so on, sometimes by two"
                     + " faults at once. Then everything"
                     + " is healed, restarted, read from the beginning, the replicas' files are compared byte by byte, and"
-                    + " the nodes' logs are searched for what no fault explains."
-                    + " With --bootstrap-server the same clients use that cluster, and nothing is broken."
+                    + " the nodes' logs are searched for errors that no fault explains."
+                    + " With --bootstrap-server the same clients use that cluster, and no faults are injected."
         },
         footer = {"", "Exit code 0 only if no anomaly was found and enough was tested; else 5."},
         subcommands = {VerifyHistory.class})
 public final class VerifyCommand extends Subcommand {
     private static final String ALL = "all";
-    private static final String USUAL = "kill,pause,restart,cut,one-way,slow,flap";
-    private static final int LEAST_NODES = 3;
-    private static final int MOST_NODES = 5;
+    private static final String DEFAULT_FAULTS = "kill,pause,restart,cut,one-way,slow,flap";
+    private static final int MIN_NODES = 3;
+    private static final int MAX_NODES = 5;
     /** More operations than this would take too long to check. */
-    private static final double MOST_SENDS = 400_000;
+    private static final double MAX_SENDS = 400_000;
 
-    private static final double USUAL_RATE = 400;
+    private static final double DEFAULT_RATE = 400;
 
-    /** Retention, compaction and the expiry of members then happen between two faults, and during them. */
-    private static final Map<String, String> SHORT_INTERVALS = Map.of(
-            "retention.check.interval.ms",
-            "1000",
-            "compaction.check.interval.ms",
-            "1000",
-            "group.consumer.min.session.timeout.ms",
-            "10000",
-            "group.consumer.session.timeout.ms",
-            "10000",
-            "group.consumer.min.heartbeat.interval.ms",
-            "1000",
-            "group.consumer.heartbeat.interval.ms",
-            "1000");
+    /** With these settings, retention and compaction run between two faults, and during them. */
+    private static final Map<String, String> SHORT_INTERVALS =
+            Map.of("retention.check.interval.ms", "1000", "compaction.check.interval.ms", "1000");
 
     @Option(
             names = "--duration",
@@ -94,15 +83,15 @@ public final class VerifyCommand extends Subcommand {
                     + " half-close, bit-rot, truncate, wipe; with strace fsync, slow-disk; as root on Linux"
                     + " disk-full, power, unplug; with a C compiler clock; with four nodes move; all for all of them,"
                     + " none for nothing."
-                    + " Default: " + USUAL + ".")
+                    + " Default: " + DEFAULT_FAULTS + ".")
     @Nullable
     String faults;
 
     @Option(
             names = "--upgrade-from",
             paramLabel = "DIST",
-            description = "Instead of faults: start the nodes with the raftlog in this directory, upgrade one after the"
-                    + " other to this version, go back, and upgrade again.")
+            description =
+                    "Instead of faults: start the nodes with the raftlog in this directory, do a rolling upgrade to this version, roll back, and upgrade again.")
     @Nullable
     Path upgradeFrom;
 
@@ -128,9 +117,9 @@ public final class VerifyCommand extends Subcommand {
                     + " there are also topics that are trimmed, expire, are compacted and are created again, and"
                     + " --bootstrap-server can name any cluster that speaks Kafka's protocol. Default: raftlog, with"
                     + " some transactions of Kafka's client where verify injects faults.")
-    Client client = Client.RAFTLOG;
+    WorkloadClient client = WorkloadClient.RAFTLOG;
 
-    enum Client {
+    enum WorkloadClient {
         RAFTLOG,
         KAFKA
     }
@@ -138,114 +127,118 @@ public final class VerifyCommand extends Subcommand {
     @Override
     protected ExitCode run() throws Exception {
         if (duration.compareTo(Duration.ofSeconds(1)) < 0) {
-            throw CommandFailure.usage("--duration must be a second at least");
+            throw CommandFailure.usage("--duration must be at least one second");
         }
-        if (nodes() < LEAST_NODES || nodes() > MOST_NODES) {
-            throw CommandFailure.usage("--nodes must be " + LEAST_NODES + " to " + MOST_NODES);
+        if (nodes() < MIN_NODES || nodes() > MAX_NODES) {
+            throw CommandFailure.usage("--nodes must be " + MIN_NODES + " to " + MAX_NODES);
         }
-        if (upgradeFrom != null && (faults != null || client == Client.KAFKA || global().bootstrapServers != null)) {
+        if (upgradeFrom != null
+                && (faults != null || client == WorkloadClient.KAFKA || global().bootstrapServers != null)) {
             throw CommandFailure.usage(
                     "--upgrade-from starts a cluster of its own, without --faults and without Kafka's client");
         }
         // Kafka's client logs errors during ordinary rebalances.
-        boolean withKafka = client == Client.KAFKA || (global().bootstrapServers == null && upgradeFrom == null);
+        boolean withKafka =
+                client == WorkloadClient.KAFKA || (global().bootstrapServers == null && upgradeFrom == null);
         logOnly(withKafka ? "OFF" : "ERROR");
-        long chosen = seed == null ? System.nanoTime() % 1_000_000 : seed;
-        Path folder = report(chosen);
-        ReportFolder.objectionTo(folder).ifPresent(objection -> {
-            throw CommandFailure.usage("--report: " + objection);
+        long runSeed = seed == null ? System.nanoTime() % 1_000_000 : seed;
+        Path folder = report(runSeed);
+        ReportFolder.problemWith(folder).ifPresent(problem -> {
+            throw CommandFailure.usage("--report: " + problem);
         });
-        VerifyResult result =
-                global().bootstrapServers == null ? ofOwnCluster(chosen, folder) : ofGivenCluster(chosen, folder);
+        VerifyResult result = global().bootstrapServers == null
+                ? verifyLocalCluster(runSeed, folder)
+                : verifyExternalCluster(runSeed, folder);
         output().print(result, VerifyView::lines);
         return exitCode(result);
     }
 
     private int nodes() {
-        return nodes == null ? LEAST_NODES : nodes;
+        return nodes == null ? MIN_NODES : nodes;
     }
 
     static ExitCode exitCode(VerifyResult result) {
         return result.passed() ? ExitCode.OK : ExitCode.CHECK_FAILED;
     }
 
-    private VerifyResult ofOwnCluster(long chosen, Path folder) throws IOException, InterruptedException {
-        Set<FaultKind> kinds = upgradeFrom == null ? kinds(faults == null ? USUAL : faults) : Set.of(FaultKind.ROLLING);
-        say("starting " + nodes() + " nodes · seed " + chosen + " · faults "
+    private VerifyResult verifyLocalCluster(long runSeed, Path folder) throws IOException, InterruptedException {
+        Set<FaultKind> kinds =
+                upgradeFrom == null ? kinds(faults == null ? DEFAULT_FAULTS : faults) : Set.of(FaultKind.ROLLING);
+        say("starting " + nodes() + " nodes · seed " + runSeed + " · faults "
                 + kinds.stream().map(FaultKind::label).collect(Collectors.joining(",")));
-        OwnTestbed own = new OwnTestbed(
+        TestbedFactory factory = new TestbedFactory(
                 nodes(),
                 kinds,
                 Optional.ofNullable(upgradeFrom).map(this::resolved),
-                client == Client.KAFKA ? SHORT_INTERVALS : Map.of(),
-                chosen,
+                client == WorkloadClient.KAFKA ? SHORT_INTERVALS : Map.of(),
+                runSeed,
                 this::say);
-        Temporary<Testbed> testbed = own.started();
+        TemporaryResource<Testbed> testbed = factory.start();
         boolean passed = false;
         try {
-            WorkloadPlan workload = workload("verify", chosen);
+            WorkloadPlan workload = workload("verify", runSeed);
             VerifyPlan plan = upgradeFrom == null
-                    ? VerifyPlan.random(workload, nodes(), duration, kinds, folder, repro(chosen))
-                    : VerifyPlan.upgrade(workload.withoutTransactions(), duration, folder, repro(chosen));
+                    ? VerifyPlan.random(workload, nodes(), duration, kinds, folder, repro(runSeed))
+                    : VerifyPlan.upgrade(workload.withoutTransactions(), duration, folder, repro(runSeed));
             LocalCluster cluster = testbed.get().cluster();
-            ClientLibrary kafka = new KafkaLibrary(cluster.kafkaServers(), groupProtocol(chosen));
-            ClientLibrary clients = client == Client.KAFKA
+            ClientLibrary kafka = new KafkaLibrary(cluster.kafkaServers(), groupProtocol(runSeed));
+            ClientLibrary clients = client == WorkloadClient.KAFKA
                     ? kafka
                     : new RaftlogLibrary(cluster.clientConfig(), kafka.transactionalSenders());
-            VerifyResult result = Verification.run(testbed.get(), clients, plan, story());
+            VerifyResult result = Verification.run(testbed.get(), clients, plan, progress());
             passed = result.passed();
             return result;
         } finally {
             if (passed) {
                 testbed.remove();
             } else {
-                testbed.finish(own::keep);
+                testbed.finish(factory::keep);
             }
         }
     }
 
-    private VerifyResult ofGivenCluster(long chosen, Path folder) throws Exception {
+    private VerifyResult verifyExternalCluster(long runSeed, Path folder) throws Exception {
         if (faults != null && !faults.equals("none")) {
-            throw notForAGivenCluster("--faults are");
+            throw localClusterOnly("--faults are");
         }
         if (nodes != null) {
-            throw notForAGivenCluster("--nodes is");
+            throw localClusterOnly("--nodes is");
         }
-        ClientLibrary clients = client == Client.KAFKA
-                ? new KafkaLibrary(bootstrapServers(), groupProtocol(chosen))
+        ClientLibrary clients = client == WorkloadClient.KAFKA
+                ? new KafkaLibrary(bootstrapServers(), groupProtocol(runSeed))
                 : new RaftlogLibrary(clientConfig());
-        String topic = "verify-" + chosen + "-" + System.currentTimeMillis();
+        String topic = "verify-" + runSeed + "-" + System.currentTimeMillis();
         VerifyPlan plan = new VerifyPlan(
-                workload(topic, chosen).withReplicationFactor(clients.nodes() >= 3 ? 3 : 1),
+                workload(topic, runSeed).withReplicationFactor(clients.nodes() >= 3 ? 3 : 1),
                 duration,
                 duration,
                 Optional.empty(),
                 Map.of(),
                 folder,
-                repro(chosen));
+                repro(runSeed));
         try {
-            return Verification.run(clients, global().timeout, plan, story());
+            return Verification.run(clients, global().timeout, plan, progress());
         } catch (UnhealthyClusterException e) {
             throw CommandFailure.of(
                     ErrorCode.NOT_READY,
                     String.valueOf(e.getMessage()),
-                    client == Client.KAFKA
+                    client == WorkloadClient.KAFKA
                             ? "every partition needs a leader, and all replicas in sync"
-                            : "look at it:  raftlog cluster health -b " + global().bootstrapServers);
+                            : "see:  raftlog cluster health -b " + global().bootstrapServers);
         } finally {
             delete(clients, plan.workload());
         }
     }
 
-    /** Every cluster has the classic one; which of the two is asked of this one is a decision of the seed. */
+    /** The seed selects the protocol of the consumer groups, so that different runs cover both. */
     private static String groupProtocol(long seed) {
         return seed % 2 == 0 ? "classic" : "consumer";
     }
 
-    private static CommandFailure notForAGivenCluster(String option) {
+    private static CommandFailure localClusterOnly(String option) {
         return CommandFailure.usage(
                 option + " for a cluster of its own, not for one given with --bootstrap-server",
-                "leave one of the two out");
+                "omit one of the two options");
     }
 
     /** A failed deletion is reported, but does not change the result. */
@@ -254,7 +247,7 @@ public final class VerifyCommand extends Subcommand {
             try {
                 clients.delete(topic);
             } catch (IOException | RaftlogException e) {
-                say("topic and group " + topic.topic() + " may still be there: " + e.getMessage());
+                say("topic and group " + topic.topic() + " may still exist: " + e.getMessage());
             }
         }
     }
@@ -274,14 +267,14 @@ public final class VerifyCommand extends Subcommand {
         return kinds;
     }
 
-    private WorkloadPlan workload(String topic, long chosen) {
-        double rate = Math.min(USUAL_RATE, MOST_SENDS / duration.toSeconds());
-        return WorkloadPlan.of(topic, chosen).withRate(rate);
+    private WorkloadPlan workload(String topic, long runSeed) {
+        double rate = Math.min(DEFAULT_RATE, MAX_SENDS / duration.toSeconds());
+        return WorkloadPlan.of(topic, runSeed).withRate(rate);
     }
 
-    private Path report(long chosen) {
+    private Path report(long runSeed) {
         Path relative =
-                report == null ? Path.of(".raftlog", "verify", chosen + "-" + System.currentTimeMillis()) : report;
+                report == null ? Path.of(".raftlog", "verify", runSeed + "-" + System.currentTimeMillis()) : report;
         return resolved(relative);
     }
 
@@ -289,17 +282,17 @@ public final class VerifyCommand extends Subcommand {
         return stdio().directory().resolve(path);
     }
 
-    private ReproductionCommand repro(long chosen) {
-        return new ReproductionCommand("raftlog verify --duration " + duration.toMillis() + "ms --seed " + chosen
+    private ReproductionCommand repro(long runSeed) {
+        return new ReproductionCommand("raftlog verify --duration " + duration.toMillis() + "ms --seed " + runSeed
                 + (nodes == null ? "" : " --nodes " + nodes)
                 + (faults == null ? "" : " --faults " + faults)
-                + (client == Client.RAFTLOG ? "" : " --client kafka")
+                + (client == WorkloadClient.RAFTLOG ? "" : " --client kafka")
                 + (upgradeFrom == null ? "" : " --upgrade-from " + upgradeFrom)
                 + (global().bootstrapServers == null ? "" : " -b " + global().bootstrapServers));
     }
 
     /** Prints each step with the time since the start. */
-    private Consumer<String> story() {
+    private Consumer<String> progress() {
         long began = System.nanoTime();
         return step -> say(String.format("%6s  %s", Units.duration(Duration.ofNanos(System.nanoTime() - began)), step));
     }

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
                         + " and much more.",
         footer = {
             "",
-            "A history is one event a line, {\"i\":0,\"t\":..,\"p\":..,\"type\":\"invoke\",\"f\":\"send\",\"v\":..} or"
+            "A history is one event per line, {\"i\":0,\"t\":..,\"p\":..,\"type\":\"invoke\",\"f\":\"send\",\"v\":..} or"
                     + " [t,p,type,f,v,x],",
             "or one JSON array of events. Settings: max_gap, group_check, gapless, log_start, known_errors,",
             "unavailable_errors, lag_bound, return_within, stall_bound; times in the unit of the history.",

@@ -50,7 +50,7 @@ final class VerifyView {
     private static String replicas(VerifyResult result) {
         VerifyResult.Replicas replicas = result.replicas();
         if (replicas.compared() == 0) {
-            return "not compared: not a cluster of this command";
+            return "not compared: the cluster was not started by this command";
         }
         return "%d partitions, %s, %s"
                 .formatted(

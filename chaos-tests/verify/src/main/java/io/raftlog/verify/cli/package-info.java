@@ -1,4 +1,4 @@
-/** The commands that break a cluster and check what clients saw. */
+/** The commands {@code verify} and {@code demo}. */
 @NullMarked
 package io.raftlog.verify.cli;
 

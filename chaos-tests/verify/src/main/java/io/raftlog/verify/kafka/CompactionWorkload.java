@@ -2,7 +2,7 @@ package io.raftlog.verify.kafka;
 
 import io.raftlog.history.Details;
 import io.raftlog.verify.Journal;
-import io.raftlog.verify.Stop;
+import io.raftlog.verify.StopSignal;
 import io.raftlog.verify.WorkloadPlan;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,8 +12,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
- * Values and tombstones for a topic that is compacted all the time. Each key is in use for a few rounds only, so no later
- * record repairs what compaction does to it.
+ * Values and tombstones for a topic that is compacted all the time. Each key is in use for a few rounds only, so no
+ * later record can hide a compaction bug.
  */
 final class CompactionWorkload extends TopicWorkload {
     private static final String TOMBSTONES = "tombstones";
@@ -24,9 +24,9 @@ final class CompactionWorkload extends TopicWorkload {
     private static final int NEW_KEYS_PER_ROUND = 4;
     private static final int ONE_TOMBSTONE_IN = 5;
     private static final int MAX_PADDING = 300;
-    private static final Duration MAX_REST = Duration.ofSeconds(3);
+    private static final Duration MAX_PAUSE = Duration.ofSeconds(3);
 
-    /** Several times the interval at which a cleaner with default settings looks for work. */
+    /** Several times the interval at which a cleaner with default settings runs. */
     private static final Duration CLEANER_TIMEOUT = Duration.ofMinutes(1);
 
     private static final Duration CLEANER_POLL = Duration.ofSeconds(2);
@@ -44,7 +44,7 @@ final class CompactionWorkload extends TopicWorkload {
     private int firstKey;
     private long acknowledged;
 
-    CompactionWorkload(KafkaLibrary library, WorkloadPlan plan, Journal journal, Stop stop) {
+    CompactionWorkload(KafkaLibrary library, WorkloadPlan plan, Journal journal, StopSignal stop) {
         super("compacted", library, plan, journal, stop);
         this.topic = topic("", PARTITIONS);
         this.writer = new TopicWriter(this, topic);
@@ -54,10 +54,10 @@ final class CompactionWorkload extends TopicWorkload {
     @Override
     void round() throws InterruptedException {
         write();
-        rest(MAX_REST);
+        pause(MAX_PAUSE);
     }
 
-    /** Goes on until a scan shows that compaction has happened. The last scan counts. */
+    /** Writes until a scan shows that compaction has happened. The last scan counts. */
     @Override
     void lastRound() throws InterruptedException {
         long deadline = System.nanoTime() + CLEANER_TIMEOUT.toNanos();

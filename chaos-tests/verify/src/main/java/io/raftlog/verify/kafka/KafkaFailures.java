@@ -33,9 +33,9 @@ import org.apache.kafka.common.errors.UnknownProducerIdException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 
 /**
- * Exceptions of Kafka's client in raftlog's codes, which the checker knows.
+ * Translates exceptions of Kafka's client to raftlog's error codes, which the checker knows.
  *
- * <p>Kafka's client tries again by itself, and reports the last error alone: an earlier attempt may have had an effect. So
+ * <p>Kafka's client retries by itself and reports only the last error: an earlier attempt may have had an effect. So
  * nearly every outcome is unknown.
  */
 final class KafkaFailures {
@@ -43,7 +43,7 @@ final class KafkaFailures {
             RecordTooLargeException.class, ErrorCode.RECORD_TOO_LARGE,
             BufferExhaustedException.class, ErrorCode.BUFFER_FULL);
 
-    /** The first that fits. */
+    /** Exceptions with an unknown outcome. The first matching class wins. */
     private static final Map<Class<? extends Exception>, ErrorCode> UNKNOWN = new LinkedHashMap<>();
 
     static {
@@ -62,7 +62,7 @@ final class KafkaFailures {
         // A transaction has timed out, or its producer was replaced.
         UNKNOWN.put(InvalidTxnStateException.class, ErrorCode.INVALID_TRANSACTION_STATE);
         UNKNOWN.put(ProducerFencedException.class, ErrorCode.INVALID_TRANSACTION_STATE);
-        // A record of the transaction was given up.
+        // A record of the transaction has expired.
         UNKNOWN.put(TransactionAbortableException.class, ErrorCode.INVALID_TRANSACTION_STATE);
         UNKNOWN.put(TopicExistsException.class, ErrorCode.TOPIC_EXISTS);
         UNKNOWN.put(UnknownTopicIdException.class, ErrorCode.UNKNOWN_TOPIC);
@@ -91,7 +91,7 @@ final class KafkaFailures {
 
     static RaftlogException translated(Exception failure) {
         if (failure.getClass() == KafkaException.class && failure.getCause() instanceof KafkaException cause) {
-            // A producer of transactions says so what has failed before.
+            // A transactional producer wraps an earlier failure in this way.
             return translated(cause);
         }
         ErrorCode refused = REFUSED_BEFORE_SENDING.get(failure.getClass());

@@ -14,10 +14,11 @@ import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.common.TopicPartitionInfo;
 
 /**
- * What Kafka's protocol tells: whether each partition has a leader, all its replicas are in sync, and readers wait for no transaction.
+ * A health check over Kafka's protocol: each partition has a leader, all replicas are in sync, and no transaction is
+ * open.
  */
 record KafkaHealth(Admin admin, WorkloadPlan workload) implements ClusterHealth {
-    private static final int ANSWER_SECONDS = 10;
+    private static final int REQUEST_TIMEOUT_SECONDS = 10;
     private static final Set<TransactionState> ENDED =
             Set.of(TransactionState.EMPTY, TransactionState.COMPLETE_COMMIT, TransactionState.COMPLETE_ABORT);
 
@@ -29,7 +30,7 @@ record KafkaHealth(Admin admin, WorkloadPlan workload) implements ClusterHealth 
                 partitions(each.topic(), problems);
             }
             if (quiet && workload.copiers() > 0) {
-                admin.listTransactions().all().get(ANSWER_SECONDS, TimeUnit.SECONDS).stream()
+                admin.listTransactions().all().get(REQUEST_TIMEOUT_SECONDS, TimeUnit.SECONDS).stream()
                         .filter(transaction ->
                                 workload.isOwn(transaction.transactionalId()) && !ENDED.contains(transaction.state()))
                         .forEach(transaction -> problems.add(
@@ -45,7 +46,7 @@ record KafkaHealth(Admin admin, WorkloadPlan workload) implements ClusterHealth 
             throws ExecutionException, TimeoutException, InterruptedException {
         for (TopicPartitionInfo partition : Objects.requireNonNull(admin.describeTopics(List.of(topic))
                         .allTopicNames()
-                        .get(ANSWER_SECONDS, TimeUnit.SECONDS)
+                        .get(REQUEST_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .get(topic))
                 .partitions()) {
             String name = topic + "/" + partition.partition();

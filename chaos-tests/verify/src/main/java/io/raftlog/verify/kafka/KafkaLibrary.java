@@ -4,17 +4,17 @@ import io.raftlog.client.ProducerRecord;
 import io.raftlog.client.RebalanceListener;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.verify.Activity;
-import io.raftlog.verify.Client;
 import io.raftlog.verify.ClientLibrary;
 import io.raftlog.verify.ClusterHealth;
-import io.raftlog.verify.Copier;
+import io.raftlog.verify.CopyWorkload;
 import io.raftlog.verify.Journal;
 import io.raftlog.verify.ReadRecord;
 import io.raftlog.verify.RecordReader;
 import io.raftlog.verify.RecordSender;
-import io.raftlog.verify.Stop;
-import io.raftlog.verify.TransactionLane;
+import io.raftlog.verify.StopSignal;
+import io.raftlog.verify.TransactionWorkload;
 import io.raftlog.verify.TransactionalSender;
+import io.raftlog.verify.WorkloadClient;
 import io.raftlog.verify.WorkloadPlan;
 import java.io.IOException;
 import java.time.Duration;
@@ -53,19 +53,19 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * @param groupProtocol {@code classic}, or {@code consumer} (KIP-848)
  */
 public record KafkaLibrary(String servers, String groupProtocol) implements ClientLibrary {
-    private static final int ANSWER_SECONDS = 60;
+    private static final int REQUEST_TIMEOUT_SECONDS = 60;
 
     /** The client's default. */
     private static final long REQUEST_TIMEOUT_MS = 30_000;
 
-    /** Others wait so long for a member that has gone without a word. */
-    private static final int SESSION_MS = 10_000;
+    /** The session timeout: how long a group waits for a member that has crashed. */
+    private static final int SESSION_TIMEOUT_MS = 10_000;
 
     private static final int READER_TIMEOUT_MS = 20_000;
 
     @Override
     public RecordSender sender(Duration deliveryTimeout, Duration maxBlock) {
-        // Leaves time to send a record again.
+        // Leaves time for a retry.
         long requestTimeout = Math.min(REQUEST_TIMEOUT_MS, deliveryTimeout.toMillis() * 2 / 5);
         Map<String, Object> config = new HashMap<>();
         config.put(ProducerConfig.LINGER_MS_CONFIG, LINGER.toMillis());
@@ -85,7 +85,7 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
     }
 
     KafkaProducer<byte[], byte[]> producer(Map<String, Object> settings) {
-        Map<String, Object> config = connected();
+        Map<String, Object> config = baseConfig();
         config.putAll(settings);
         return new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
     }
@@ -101,10 +101,10 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
     }
 
     @Override
-    public List<Client> ownWorkloads(WorkloadPlan plan, Journal journal, Stop stop) {
-        List<Client> clients = new ArrayList<>(List.of(
-                new RestingWorkload(RestingWorkload.Deletion.TRIM, this, plan, journal, stop),
-                new RestingWorkload(RestingWorkload.Deletion.RETENTION, this, plan, journal, stop),
+    public List<WorkloadClient> ownWorkloads(WorkloadPlan plan, Journal journal, StopSignal stop) {
+        List<WorkloadClient> clients = new ArrayList<>(List.of(
+                new DeletionWorkload(DeletionWorkload.Deletion.TRIM, this, plan, journal, stop),
+                new DeletionWorkload(DeletionWorkload.Deletion.RETENTION, this, plan, journal, stop),
                 new PipelineWorkload(this, plan, journal, stop),
                 new CompactionWorkload(this, plan, journal, stop),
                 new RecreationWorkload(this, plan, journal, stop)));
@@ -114,8 +114,9 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
             Activity first = journal.activity("first transaction protocol")
                     .require("commits")
                     .requireEvery(Duration.ofMinutes(3), "commits with offsets");
-            clients.add(new TransactionLane(number, firstProtocol(first, "commits")::sender, plan, journal, stop));
-            clients.add(new Copier(number, firstProtocol(first, "commits with offsets")::process, plan, journal, stop));
+            clients.add(new TransactionWorkload(number, firstProtocol(first, "commits")::sender, plan, journal, stop));
+            clients.add(new CopyWorkload(
+                    number, firstProtocol(first, "commits with offsets")::process, plan, journal, stop));
         }
         return clients;
     }
@@ -126,7 +127,7 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
 
     @Override
     public RecordReader reader() {
-        // A position that the cluster does not know must be seen, not corrected.
+        // An offset out of range must fail, not be reset.
         return new KafkaReader(consumer(Map.of(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none")));
     }
 
@@ -141,22 +142,22 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
         return member;
     }
 
-    /** Has not subscribed yet. */
+    /** A group member that has not subscribed yet. */
     Consumer<byte[], byte[]> member(String group, String reset) {
         Map<String, Object> config = new HashMap<>();
         config.put(ConsumerConfig.GROUP_ID_CONFIG, group);
         config.put(ConsumerConfig.GROUP_PROTOCOL_CONFIG, groupProtocol);
         config.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, reset);
-        config.put(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, 3 * SESSION_MS);
+        config.put(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, 3 * SESSION_TIMEOUT_MS);
         if (groupProtocol.equals("classic")) {
-            // The other protocol's timeout is the cluster's.
-            config.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, SESSION_MS);
+            // With KIP-848 the session timeout is a setting of the cluster.
+            config.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, SESSION_TIMEOUT_MS);
         }
         return consumer(config);
     }
 
     Consumer<byte[], byte[]> consumer(Map<String, Object> settings) {
-        Map<String, Object> config = connected();
+        Map<String, Object> config = baseConfig();
         config.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
         config.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
         config.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
@@ -168,27 +169,27 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
 
     @Override
     public ClusterHealth health(WorkloadPlan workload) {
-        return new KafkaHealth(Admin.create(connected()), workload);
+        return new KafkaHealth(Admin.create(baseConfig()), workload);
     }
 
     @Override
     public int nodes() throws IOException {
-        return ask("the nodes", admin -> admin.describeCluster().nodes()).size();
+        return callAdmin("the nodes", admin -> admin.describeCluster().nodes()).size();
     }
 
     @Override
     public void createTopic(WorkloadPlan workload) throws IOException {
         NewTopic topic = newTopic(workload.topic(), workload.partitions(), workload.replicationFactor(), Map.of());
-        ask(
+        callAdmin(
                 "topic " + workload.topic(),
                 admin -> admin.createTopics(List.of(topic)).all());
     }
 
-    /** Without retention, unless the settings have one. */
+    /** A topic without retention, unless the settings have one. */
     static NewTopic newTopic(String name, int partitions, int replicas, Map<String, String> settings) {
         Map<String, String> configs = new HashMap<>(settings);
         configs.putIfAbsent(TopicConfig.RETENTION_MS_CONFIG, "-1");
-        // What is acknowledged is on a majority; with less a cluster would promise nothing that could be checked.
+        // With fewer in-sync replicas than a majority, Kafka may lose acknowledged records.
         configs.put(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, String.valueOf(replicas / 2 + 1));
         return new NewTopic(name, partitions, (short) replicas).configs(configs);
     }
@@ -196,23 +197,29 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
     @Override
     public void delete(WorkloadPlan workload) throws IOException {
         try {
-            List<String> groups = ask("the groups", admin -> admin.listGroups().all()).stream()
+            List<String> groups = callAdmin(
+                            "the groups", admin -> admin.listGroups().all())
+                    .stream()
                     .map(GroupListing::groupId)
                     .filter(workload::isOwnName)
                     .toList();
-            ask("groups " + groups, admin -> admin.deleteConsumerGroups(groups).all());
+            callAdmin(
+                    "groups " + groups,
+                    admin -> admin.deleteConsumerGroups(groups).all());
         } finally {
-            List<String> topics = ask("the topics", admin -> admin.listTopics().names()).stream()
+            List<String> topics = callAdmin(
+                            "the topics", admin -> admin.listTopics().names())
+                    .stream()
                     .filter(workload::isOwnName)
                     .toList();
-            ask("topics " + topics, admin -> admin.deleteTopics(topics).all());
+            callAdmin("topics " + topics, admin -> admin.deleteTopics(topics).all());
         }
     }
 
     @Override
     public Map<TopicPartition, Long> committed(WorkloadPlan workload) throws IOException {
         Map<TopicPartition, Long> committed = new LinkedHashMap<>();
-        ask(
+        callAdmin(
                         "group " + workload.group(),
                         admin ->
                                 admin.listConsumerGroupOffsets(workload.group()).partitionsToOffsetAndMetadata())
@@ -222,20 +229,20 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
         return committed;
     }
 
-    private <T> T ask(String about, Function<Admin, KafkaFuture<T>> question) throws IOException {
-        try (Admin admin = Admin.create(connected())) {
-            return question.apply(admin).get(ANSWER_SECONDS, TimeUnit.SECONDS);
+    private <T> T callAdmin(String subject, Function<Admin, KafkaFuture<T>> request) throws IOException {
+        try (Admin admin = Admin.create(baseConfig())) {
+            return request.apply(admin).get(REQUEST_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IOException(about + ": " + e.getMessage(), e);
+            throw new IOException(subject + ": " + e.getMessage(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException(about + ": interrupted", e);
+            throw new IOException(subject + ": interrupted", e);
         }
     }
 
-    /** For requests among faults. Throws what Kafka's client throws. */
+    /** Sends an admin request with short timeouts, for use during faults. Throws the exceptions of Kafka's client. */
     <T> T administer(Function<Admin, KafkaFuture<T>> request) {
-        Map<String, Object> config = connected();
+        Map<String, Object> config = baseConfig();
         config.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, READER_TIMEOUT_MS);
         config.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, READER_TIMEOUT_MS / 2);
         try (Admin admin = Admin.create(config)) {
@@ -247,7 +254,7 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
         }
     }
 
-    private Map<String, Object> connected() {
+    private Map<String, Object> baseConfig() {
         Map<String, Object> config = new HashMap<>();
         config.put(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, servers);
         return config;

@@ -22,42 +22,42 @@ import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 
-/** Confined to one thread. */
+/** Kafka's consumer as a {@link RecordReader}. Confined to one thread. */
 record KafkaReader(Consumer<byte[], byte[]> consumer) implements RecordReader {
     void subscribe(String topic, RebalanceListener listener) {
         consumer.subscribe(List.of(topic), new ConsumerRebalanceListener() {
             @Override
             public void onPartitionsAssigned(Collection<org.apache.kafka.common.TopicPartition> partitions) {
-                listener.assigned(ours(partitions));
+                listener.assigned(fromKafka(partitions));
             }
 
             @Override
             public void onPartitionsRevoked(Collection<org.apache.kafka.common.TopicPartition> partitions) {
-                listener.revoked(ours(partitions));
+                listener.revoked(fromKafka(partitions));
             }
 
             @Override
             public void onPartitionsLost(Collection<org.apache.kafka.common.TopicPartition> partitions) {
-                listener.lost(ours(partitions));
+                listener.lost(fromKafka(partitions));
             }
         });
     }
 
     @Override
     public void assign(Map<TopicPartition, Long> offsets) {
-        consumer.assign(theirs(offsets.keySet()));
-        offsets.forEach((partition, offset) -> consumer.seek(theirs(partition), offset));
+        consumer.assign(toKafka(offsets.keySet()));
+        offsets.forEach((partition, offset) -> consumer.seek(toKafka(partition), offset));
     }
 
     @Override
     public long position(TopicPartition partition) {
-        return translating(() -> consumer.position(theirs(partition)));
+        return translating(() -> consumer.position(toKafka(partition)));
     }
 
     @Override
     public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
-        return translating(() -> consumer.endOffsets(theirs(partitions))).entrySet().stream()
-                .collect(toMap(end -> ours(end.getKey()), Map.Entry::getValue));
+        return translating(() -> consumer.endOffsets(toKafka(partitions))).entrySet().stream()
+                .collect(toMap(end -> fromKafka(end.getKey()), Map.Entry::getValue));
     }
 
     @Override
@@ -86,15 +86,15 @@ record KafkaReader(Consumer<byte[], byte[]> consumer) implements RecordReader {
     @Override
     public void commit(Map<TopicPartition, Long> next) {
         KafkaFailures.run(() -> consumer.commitSync(next.entrySet().stream()
-                .collect(toMap(each -> theirs(each.getKey()), each -> new OffsetAndMetadata(each.getValue())))));
+                .collect(toMap(each -> toKafka(each.getKey()), each -> new OffsetAndMetadata(each.getValue())))));
     }
 
     @Override
     public Map<TopicPartition, Long> committed(Collection<TopicPartition> partitions) {
         Map<TopicPartition, Long> committed = new LinkedHashMap<>();
-        translating(() -> consumer.committed(theirs(partitions))).forEach((partition, offset) -> {
+        translating(() -> consumer.committed(toKafka(partitions))).forEach((partition, offset) -> {
             if (offset != null) {
-                committed.put(ours(partition), offset.offset());
+                committed.put(fromKafka(partition), offset.offset());
             }
         });
         return committed;
@@ -102,7 +102,7 @@ record KafkaReader(Consumer<byte[], byte[]> consumer) implements RecordReader {
 
     @Override
     public int epoch() {
-        // Negative if it has none.
+        // The generation is negative outside of a group.
         return Math.max(0, consumer.groupMetadata().generationId());
     }
 
@@ -111,19 +111,19 @@ record KafkaReader(Consumer<byte[], byte[]> consumer) implements RecordReader {
         KafkaFailures.run(consumer::close);
     }
 
-    private static TopicPartition ours(org.apache.kafka.common.TopicPartition partition) {
+    private static TopicPartition fromKafka(org.apache.kafka.common.TopicPartition partition) {
         return new TopicPartition(partition.topic(), partition.partition());
     }
 
-    private static Set<TopicPartition> ours(Collection<org.apache.kafka.common.TopicPartition> partitions) {
-        return partitions.stream().map(KafkaReader::ours).collect(toSet());
+    private static Set<TopicPartition> fromKafka(Collection<org.apache.kafka.common.TopicPartition> partitions) {
+        return partitions.stream().map(KafkaReader::fromKafka).collect(toSet());
     }
 
-    private static org.apache.kafka.common.TopicPartition theirs(TopicPartition partition) {
+    private static org.apache.kafka.common.TopicPartition toKafka(TopicPartition partition) {
         return new org.apache.kafka.common.TopicPartition(partition.topic(), partition.partition());
     }
 
-    private static Set<org.apache.kafka.common.TopicPartition> theirs(Collection<TopicPartition> partitions) {
-        return partitions.stream().map(KafkaReader::theirs).collect(toSet());
+    private static Set<org.apache.kafka.common.TopicPartition> toKafka(Collection<TopicPartition> partitions) {
+        return partitions.stream().map(KafkaReader::toKafka).collect(toSet());
     }
 }

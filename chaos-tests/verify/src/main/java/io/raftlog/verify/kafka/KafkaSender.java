@@ -14,13 +14,13 @@ import org.apache.kafka.common.errors.InvalidTxnStateException;
 import org.apache.kafka.common.errors.OutOfOrderSequenceException;
 import org.apache.kafka.common.errors.TimeoutException;
 
-/** Kafka's producer, with or without transactions. Confined to one thread; answers arrive on the producer's. */
+/** Kafka's producer, with or without transactions. Confined to one thread; callbacks run on the producer's. */
 final class KafkaSender implements TransactionalSender {
     private final Producer<byte[], byte[]> producer;
     private final boolean transactional;
     private final Runnable committed;
 
-    /** A record was given up without an answer: later ones may be refused, because it is missing. */
+    /** Whether a record has expired. Later records may then be refused because of the gap in the sequence. */
     private volatile boolean expired;
 
     private volatile boolean closedAfterFailure;
@@ -32,8 +32,8 @@ final class KafkaSender implements TransactionalSender {
     }
 
     /**
-     * Is closed when the first record fails. Otherwise Kafka's client would take a new epoch and send the unanswered
-     * records again with new sequence numbers, and any cluster would write them twice.
+     * An idempotent producer that closes when the first record fails. Otherwise Kafka's client would take a new epoch
+     * and send the unacknowledged records again with new sequence numbers, and any cluster would write them twice.
      */
     static KafkaSender idempotent(Producer<byte[], byte[]> producer) {
         return new KafkaSender(producer, false, () -> {});
@@ -55,19 +55,19 @@ final class KafkaSender implements TransactionalSender {
 
     CompletableFuture<RecordMetadata> send(ProducerRecord<byte[], byte[]> record) {
         var partition = new TopicPartition(record.topic(), record.partition());
-        CompletableFuture<RecordMetadata> answer = new CompletableFuture<>();
+        CompletableFuture<RecordMetadata> result = new CompletableFuture<>();
         try {
             producer.send(record, (written, failure) -> {
                 if (failure != null) {
-                    answer.completeExceptionally(failed(failure));
+                    result.completeExceptionally(failed(failure));
                 } else {
-                    answer.complete(new RecordMetadata(partition, written.offset(), written.timestamp(), false));
+                    result.complete(new RecordMetadata(partition, written.offset(), written.timestamp(), false));
                 }
             });
         } catch (KafkaException | IllegalStateException e) {
-            answer.completeExceptionally(failed(e));
+            result.completeExceptionally(failed(e));
         }
-        return answer;
+        return result;
     }
 
     private RaftlogException failed(Exception failure) {

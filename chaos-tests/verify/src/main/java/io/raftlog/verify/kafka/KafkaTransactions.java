@@ -20,17 +20,17 @@ import org.apache.kafka.common.errors.InvalidProducerEpochException;
 import org.apache.kafka.common.errors.InvalidTxnStateException;
 
 /**
- * Producers of transactions that speak one version of Kafka's protocol.
+ * Creates transactional producers that use one version of Kafka's transaction protocol.
  *
  * <p>Thread-safe.
  *
  * @param committed called after each commit
  */
 record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable committed) {
-    private static final Duration POLL = Duration.ofMillis(200);
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
-    /** Shorter than the faults: requests of transactions are repeated while the first one is on its way. */
-    private static final int IMPATIENT_MS = 2_000;
+    /** Shorter than the faults, so that requests are retried while the first attempt is still in flight. */
+    private static final int REQUEST_TIMEOUT_MS = 2_000;
 
     /** Less than the client's request timeout. */
     private static final int FIRST_PROTOCOL_MAX_BLOCK_MS = 10_000;
@@ -39,13 +39,13 @@ record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable commi
         /** What the cluster offers: with KIP-890, an epoch for each transaction. */
         NEWEST,
         /**
-         * That of clients before Kafka 4.0. A second copy of a commit can end such a producer's next transaction, in Kafka
-         * too. So a producer whose commit is not answered is replaced before it would repeat the request.
+         * The protocol of clients before Kafka 4.0. A second copy of a commit can end such a producer's next
+         * transaction, in Kafka too. So a producer whose commit gets no response is replaced before it would retry.
          */
         FIRST
     }
 
-    /** A producer that has fenced its predecessors, and aborted what they have left open. */
+    /** A producer that has fenced its predecessors, and aborted their open transactions. */
     KafkaSender sender(String id) {
         Map<String, Object> config = new HashMap<>();
         config.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, id);
@@ -53,7 +53,7 @@ record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable commi
         if (protocol == Protocol.FIRST) {
             config.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, FIRST_PROTOCOL_MAX_BLOCK_MS);
         } else {
-            config.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, IMPATIENT_MS);
+            config.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, REQUEST_TIMEOUT_MS);
         }
         KafkaProducer<byte[], byte[]> producer = library.producer(config);
         try {
@@ -69,8 +69,8 @@ record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable commi
     }
 
     /**
-     * Kafka's client has no setting for the protocol. It changes to KIP-890 when it sees {@code transaction.version} among
-     * features that are newer than the last ones it has seen.
+     * Kafka's client has no setting for the protocol. It changes to KIP-890 when it sees {@code transaction.version}
+     * among features that are newer than the last ones it has seen.
      */
     private static void ignoreFeatures(KafkaProducer<byte[], byte[]> producer) {
         try {
@@ -80,7 +80,8 @@ record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable commi
             lastSeen.setAccessible(true);
             lastSeen.setLong(manager.get(producer), Long.MAX_VALUE);
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("this version of Kafka's client cannot be kept from KIP-890", e);
+            throw new IllegalStateException(
+                    "this version of Kafka's client cannot be forced to the protocol before KIP-890", e);
         }
     }
 
@@ -103,7 +104,7 @@ record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable commi
             Consumer<byte[], byte[]> consumer,
             KafkaSender sender,
             Function<ReadRecord, List<ProducerRecord<byte[], byte[]>>> function) {
-        ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
+        ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL_TIMEOUT);
         if (records.isEmpty()) {
             return;
         }

@@ -8,7 +8,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.verify.CheckedValue;
 import io.raftlog.verify.Journal;
-import io.raftlog.verify.Stop;
+import io.raftlog.verify.StopSignal;
 import io.raftlog.verify.WorkloadPlan;
 import java.io.IOException;
 import java.time.Duration;
@@ -28,10 +28,10 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
- * A producer without idempotence that runs ahead, as librdkafka does by default. It writes a burst of requests to one
- * connection before it reads the first answer, and repeats none. Small requests take the codecs in turn; a burst of large
- * ones is more than a partition replicates at once. Each round has a new topic, which is scanned and deleted to free the
- * disks.
+ * A producer without idempotence that pipelines its requests, as librdkafka does by default. It writes a burst of
+ * requests to one connection before it reads the first response, and never retries. Small requests take the codecs in
+ * turn; a burst of large ones is more than a partition replicates at once. Each round has a new topic, which is scanned
+ * and deleted to free the disks.
  */
 final class PipelineWorkload extends TopicWorkload {
     private static final String LARGE = "large requests";
@@ -41,19 +41,19 @@ final class PipelineWorkload extends TopicWorkload {
     private static final int MAX_SMALL_BYTES = 2_000;
     private static final int LARGE_REQUESTS = 40;
     private static final int LARGE_BYTES = 900_000;
-    private static final Duration MAX_REST = Duration.ofSeconds(3);
+    private static final Duration MAX_PAUSE = Duration.ofSeconds(3);
 
-    /** @param counted what its acknowledgement counts as */
-    private record Request(long process, long value, MemoryRecords batch, String counted) {}
+    /** @param counter the counter that its acknowledgement increments */
+    private record Request(long process, long value, MemoryRecords batch, String counter) {}
 
     private RecordedTopic topic = topic("-0", 1);
     private int topics;
 
-    PipelineWorkload(KafkaLibrary library, WorkloadPlan plan, Journal journal, Stop stop) {
+    PipelineWorkload(KafkaLibrary library, WorkloadPlan plan, Journal journal, StopSignal stop) {
         super("pipelined", library, plan, journal, stop);
         activity.require(LARGE);
         for (CompressionType codec : CompressionType.values()) {
-            activity.require(counted(codec));
+            activity.require(counter(codec));
         }
         activity.add(UNACKNOWLEDGED, 0);
     }
@@ -65,7 +65,7 @@ final class PipelineWorkload extends TopicWorkload {
         }
         createNext();
         int large = random.nextInt(SMALL_BURSTS);
-        for (int i = 0; i < SMALL_BURSTS && !rest(MAX_REST); i++) {
+        for (int i = 0; i < SMALL_BURSTS && !pause(MAX_PAUSE); i++) {
             burst(i == large ? large() : small());
         }
     }
@@ -77,7 +77,7 @@ final class PipelineWorkload extends TopicWorkload {
         }
         if (burst(small()) < SMALL_REQUESTS) {
             throw new OutcomeUnknownException(
-                    Refusal.of(ErrorCode.NOT_READY, topic.name() + " did not take a burst of small requests"), null);
+                    Refusal.of(ErrorCode.NOT_READY, topic.name() + " did not accept a burst of small requests"), null);
         }
         burst(large());
         topic.scan();
@@ -97,7 +97,7 @@ final class PipelineWorkload extends TopicWorkload {
         CompressionType[] codecs = CompressionType.values();
         return IntStream.range(0, SMALL_REQUESTS)
                 .mapToObj(i -> codecs[i % codecs.length])
-                .map(codec -> request(codec, random.nextInt(MAX_SMALL_BYTES), counted(codec)))
+                .map(codec -> request(codec, random.nextInt(MAX_SMALL_BYTES), counter(codec)))
                 .toList();
     }
 
@@ -107,15 +107,15 @@ final class PipelineWorkload extends TopicWorkload {
                 .toList();
     }
 
-    private Request request(CompressionType codec, int bytes, String counted) {
+    private Request request(CompressionType codec, int bytes, String counter) {
         CheckedValue value = newValue("k", bytes);
         MemoryRecords batch = MemoryRecords.withRecords(
                 Compression.of(codec).build(),
                 new SimpleRecord(System.currentTimeMillis(), value.keyBytes(), value.encode()));
-        return new Request(journal.newProcess(), value.value(), batch, counted);
+        return new Request(journal.newProcess(), value.value(), batch, counter);
     }
 
-    private static String counted(CompressionType codec) {
+    private static String counter(CompressionType codec) {
         return codec == CompressionType.NONE ? "uncompressed" : codec.name;
     }
 
@@ -126,16 +126,16 @@ final class PipelineWorkload extends TopicWorkload {
             return 0;
         }
         List<Request> sent = new ArrayList<>();
-        int answered = 0;
+        int responses = 0;
         int acknowledged = 0;
         try (ProduceConnection connection = new ProduceConnection()) {
             connection.connect(leader);
             send(connection, requests, sent);
-            for (; answered < sent.size(); answered++) {
-                acknowledged += answered(sent.get(answered), connection.receive()) ? 1 : 0;
+            for (; responses < sent.size(); responses++) {
+                acknowledged += onResponse(sent.get(responses), connection.receive()) ? 1 : 0;
             }
         } catch (IOException e) {
-            sent.subList(answered, sent.size())
+            sent.subList(responses, sent.size())
                     .forEach(request -> failed(
                             request,
                             new OutcomeUnknownException(Refusal.of(ErrorCode.CONNECTION_LOST, e.toString()), e)));
@@ -158,35 +158,35 @@ final class PipelineWorkload extends TopicWorkload {
         try {
             for (Request request : requests) {
                 journal.recorder()
-                        .invoke(request.process(), "send", asked(request), details.with("prog", (long) sent.size()));
+                        .invoke(request.process(), "send", payload(request), details.with("prog", (long) sent.size()));
                 sent.add(request);
                 connection.send(partition(), request.batch());
             }
         } catch (IOException e) {
-            // The node may have answered some before it closed the connection.
+            // The node may have responded to some requests before it closed the connection.
         }
     }
 
-    /** Returns whether it is acknowledged. */
-    private boolean answered(Request request, PartitionProduceResponse answer) {
-        Errors error = Errors.forCode(answer.errorCode());
+    /** Records the response, and returns whether it is an acknowledgement. */
+    private boolean onResponse(Request request, PartitionProduceResponse response) {
+        Errors error = Errors.forCode(response.errorCode());
         if (error == Errors.NONE) {
-            EventPayload sent = Journal.sent(topic.recorded(partition()), answer.baseOffset(), request.value());
+            EventPayload sent = Journal.sent(topic.recorded(partition()), response.baseOffset(), request.value());
             journal.recorder().ok(request.process(), "send", sent, Details.NONE);
-            activity.add(request.counted(), 1);
+            activity.add(request.counter(), 1);
             return true;
         }
-        failed(request, KafkaFailures.translated(error.exception(answer.errorMessage())));
+        failed(request, KafkaFailures.translated(error.exception(response.errorMessage())));
         return false;
     }
 
     private void failed(Request request, RaftlogException failure) {
-        journal.failed(request.process(), "send", asked(request), Details.NONE, failure);
+        journal.failed(request.process(), "send", payload(request), Details.NONE, failure);
         activity.add(UNACKNOWLEDGED, 1);
     }
 
-    private EventPayload asked(Request request) {
-        return Journal.asked(topic.recorded(partition()), request.value());
+    private EventPayload payload(Request request) {
+        return Journal.sendRequest(topic.recorded(partition()), request.value());
     }
 
     private TopicPartition partition() {

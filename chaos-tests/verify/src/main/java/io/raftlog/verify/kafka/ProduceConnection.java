@@ -20,8 +20,8 @@ import org.apache.kafka.common.requests.ProduceResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 
 /**
- * One connection for {@code Produce} requests that do not wait for each other. Kafka's client cannot serve here: it hides
- * which connection a request took, and its retries.
+ * One connection for {@code Produce} requests that are pipelined. Kafka's client is unsuitable here, because it hides
+ * its connections and its retries.
  *
  * <p>Confined to one thread.
  */
@@ -60,7 +60,7 @@ final class ProduceConnection implements AutoCloseable {
                         .array());
     }
 
-    /** The answer to the oldest request that has none. */
+    /** Reads the response to the oldest request in flight. */
     PartitionProduceResponse receive() throws IOException {
         var in = new DataInputStream(socket.getInputStream());
         byte[] frame = new byte[in.readInt()];

@@ -40,10 +40,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one thread.
  */
 final class RecordedTopic {
-    private static final Duration POLL = Duration.ofMillis(200);
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
-    /** Takes the records of a poll. */
+    /** Runs a poll and handles its records. */
     interface Poller {
         void poll(Supplier<ConsumerRecords<byte[], byte[]>> poll);
     }
@@ -59,7 +59,7 @@ final class RecordedTopic {
     private boolean expiring;
     private boolean startMayMove;
 
-    /** Of the topic with this name that must be deleted before the next incarnation. */
+    /** The id of the topic with this name that must be deleted before the next incarnation. */
     private @Nullable Uuid id;
 
     RecordedTopic(KafkaLibrary library, Journal journal, String name, int partitionCount, int replicas) {
@@ -80,7 +80,7 @@ final class RecordedTopic {
                 .toList();
     }
 
-    /** Whether its creation was answered, and its deletion has not been requested. */
+    /** Whether its creation was acknowledged, and its deletion has not been requested. */
     boolean isUsable() {
         return usable;
     }
@@ -91,8 +91,8 @@ final class RecordedTopic {
     }
 
     /**
-     * Creates the next incarnation, without retention unless the settings have one. A topic that exists already is never
-     * used, because a producer may have created it with the cluster's defaults: {@link #delete} must come next.
+     * Creates the next incarnation, without retention unless the settings have one. A topic that exists already is
+     * never used, because a producer may have created it with the cluster's defaults: {@link #delete} must come next.
      */
     void create(Map<String, String> settings) {
         var topic = KafkaLibrary.newTopic(name, partitionCount, replicas, settings);
@@ -111,7 +111,10 @@ final class RecordedTopic {
         startMayMove = expiring;
     }
 
-    /** By its id, so that a request that arrives late cannot delete the next incarnation. Does nothing if there is none. */
+    /**
+     * Deletes the topic by its id, so that a request that arrives late cannot delete the next incarnation. Does nothing
+     * if there is none.
+     */
     void delete() {
         usable = false;
         if (id != null) {
@@ -160,7 +163,9 @@ final class RecordedTopic {
                 this::offsets);
     }
 
-    /** Reads the whole topic as its final scan, and returns the number of records. Nothing may be written afterwards. */
+    /**
+     * Reads the whole topic as its final scan, and returns the number of records. Nothing may be written afterwards.
+     */
     long scan() {
         Map<String, List<Read>> reads = new LinkedHashMap<>();
         Map<String, List<Long>> epochStarts = new LinkedHashMap<>();
@@ -213,7 +218,7 @@ final class RecordedTopic {
             if (System.nanoTime() - deadline > 0) {
                 throw new org.apache.kafka.common.errors.TimeoutException(name + " was not read up to " + ends);
             }
-            poller.poll(() -> consumer.poll(POLL));
+            poller.poll(() -> consumer.poll(POLL_TIMEOUT));
         } while (!consumer.assignment().containsAll(ends.keySet())
                 || ends.entrySet().stream().anyMatch(end -> consumer.position(end.getKey()) < end.getValue()));
     }
@@ -228,17 +233,21 @@ final class RecordedTopic {
         return Journal.offsets(recorded);
     }
 
-    /** Makes a call of Kafka's client an operation of the history. */
+    /** Records a call of Kafka's client as an operation of the history. */
     <T> T record(
-            String function, EventPayload asked, Details details, Supplier<T> call, Function<T, EventPayload> answer) {
+            String function,
+            EventPayload payload,
+            Details details,
+            Supplier<T> call,
+            Function<T, EventPayload> response) {
         long process = journal.newProcess();
-        journal.recorder().invoke(process, function, asked, details);
+        journal.recorder().invoke(process, function, payload, details);
         try {
             T result = KafkaFailures.translating(call);
-            journal.recorder().ok(process, function, answer.apply(result), Details.NONE);
+            journal.recorder().ok(process, function, response.apply(result), Details.NONE);
             return result;
         } catch (RaftlogException e) {
-            journal.failed(process, function, asked, Details.NONE, e);
+            journal.failed(process, function, payload, Details.NONE, e);
             throw e;
         }
     }

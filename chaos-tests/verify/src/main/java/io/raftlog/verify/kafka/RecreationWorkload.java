@@ -2,7 +2,7 @@ package io.raftlog.verify.kafka;
 
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.verify.Journal;
-import io.raftlog.verify.Stop;
+import io.raftlog.verify.StopSignal;
 import io.raftlog.verify.WorkloadPlan;
 import java.time.Duration;
 import java.util.List;
@@ -10,30 +10,30 @@ import java.util.Map;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
- * A topic that is deleted and created again under one name, with one producer and one group throughout. Each incarnation
- * is scanned before it is deleted, and has the next {@code compression.type}.
+ * A topic that is deleted and created again under one name, with one producer and one group throughout. Each
+ * incarnation is scanned before it is deleted, and has the next {@code compression.type}.
  */
 final class RecreationWorkload extends TopicWorkload {
     private static final String CREATED = "incarnations";
     private static final int PARTITIONS = 2;
-    private static final Duration MAX_REST = Duration.ofSeconds(6);
+    private static final Duration MAX_PAUSE = Duration.ofSeconds(6);
     private static final List<String> COMPRESSION_TYPES =
             List.of("producer", "gzip", "snappy", "lz4", "zstd", "uncompressed");
 
-    /** Replicas learn of a deletion after it is answered, in Kafka too. Until then they acknowledge records. */
+    /** Replicas learn of a deletion after it is acknowledged, in Kafka too. Until then they acknowledge records. */
     private static final Duration AFTER_DELETION = Duration.ofSeconds(2);
 
     private final RecordedTopic topic;
     private final TopicWriter writer;
-    private final RestingGroup group;
+    private final IntermittentGroup group;
     private int created;
 
-    RecreationWorkload(KafkaLibrary library, WorkloadPlan plan, Journal journal, Stop stop) {
+    RecreationWorkload(KafkaLibrary library, WorkloadPlan plan, Journal journal, StopSignal stop) {
         super("recreated", library, plan, journal, stop);
         activity.require(CREATED);
         this.topic = topic("", PARTITIONS);
         this.writer = new TopicWriter(this, topic);
-        this.group = new RestingGroup(this, topic, "earliest");
+        this.group = new IntermittentGroup(this, topic, "earliest");
     }
 
     @Override
@@ -44,7 +44,7 @@ final class RecreationWorkload extends TopicWorkload {
         createNext();
         writer.writeSome();
         group.resume();
-        rest(MAX_REST);
+        pause(MAX_PAUSE);
     }
 
     @Override
@@ -62,7 +62,7 @@ final class RecreationWorkload extends TopicWorkload {
             topic.create(Map.of(
                     TopicConfig.COMPRESSION_TYPE_CONFIG, COMPRESSION_TYPES.get(created % COMPRESSION_TYPES.size())));
         } catch (RaftlogException e) {
-            // Its requests for metadata may have created the topic.
+            // The producer's metadata requests may have created the topic.
             writer.close();
             throw e;
         }

@@ -3,20 +3,20 @@ package io.raftlog.verify.kafka;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.verify.Activity;
 import io.raftlog.verify.CheckedValue;
-import io.raftlog.verify.Client;
 import io.raftlog.verify.Journal;
-import io.raftlog.verify.Stop;
+import io.raftlog.verify.StopSignal;
+import io.raftlog.verify.WorkloadClient;
 import io.raftlog.verify.WorkloadPlan;
 import java.time.Duration;
 import java.util.Random;
 
 /**
- * A client with a topic of its own. It works in rounds; one that fails is given up, and the next begins where the topic
- * is then.
+ * A client with a topic of its own. It works in rounds; a failed round is abandoned, and the next one starts from the
+ * topic's current state.
  *
  * <p>Confined to one thread at a time.
  */
-abstract class TopicWorkload implements Client {
+abstract class TopicWorkload implements WorkloadClient {
     private static final String ROUNDS = "rounds";
 
     /** The lane of these records' values. Each workload has its own partitions. */
@@ -27,7 +27,7 @@ abstract class TopicWorkload implements Client {
 
     final KafkaLibrary library;
     final Journal journal;
-    final Stop stop;
+    final StopSignal stop;
     final Activity activity;
     final Random random;
 
@@ -35,7 +35,7 @@ abstract class TopicWorkload implements Client {
     private final WorkloadPlan plan;
     private long values;
 
-    TopicWorkload(String name, KafkaLibrary library, WorkloadPlan plan, Journal journal, Stop stop) {
+    TopicWorkload(String name, KafkaLibrary library, WorkloadPlan plan, Journal journal, StopSignal stop) {
         this.name = name;
         this.library = library;
         this.plan = plan;
@@ -45,7 +45,7 @@ abstract class TopicWorkload implements Client {
         this.random = new Random(plan.seed() * 53 + name.hashCode());
     }
 
-    /** One round among the faults, with the pause that follows it. */
+    /** One round during the faults, with the pause that follows it. */
     abstract void round() throws InterruptedException;
 
     /** The round after the last restart, which ends with the final scan. It is repeated if it fails. */
@@ -57,7 +57,7 @@ abstract class TopicWorkload implements Client {
     }
 
     @Override
-    public final void life() throws InterruptedException {
+    public final void run() throws InterruptedException {
         round();
         activity.add(ROUNDS, 1);
     }
@@ -94,7 +94,7 @@ abstract class TopicWorkload implements Client {
     }
 
     /** Pauses for a random time up to {@code max}; returns whether it is time to stop. */
-    final boolean rest(Duration max) throws InterruptedException {
+    final boolean pause(Duration max) throws InterruptedException {
         return stop.await(Duration.ofMillis(random.nextLong(max.toMillis())));
     }
 }

@@ -17,8 +17,8 @@ import org.apache.kafka.common.record.internal.CompressionType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A series of idempotent producers for one topic, each with the next codec. A producer outlives rests, and incarnations
- * of its topic.
+ * Writes to one topic with a series of idempotent producers, each with the next codec. A producer outlives pauses
+ * between rounds, and incarnations of its topic.
  *
  * <p>Confined to one thread.
  */
@@ -65,24 +65,24 @@ final class TopicWriter implements AutoCloseable {
         write(records);
     }
 
-    /** Returns when all are acknowledged. After a failure the producer is closed, and sends nothing again. */
+    /** Returns when all are acknowledged. After a failure the producer is closed, so that it retries nothing. */
     void write(List<Write> records) {
         if (++writes % WRITES_PER_PRODUCER == 0) {
             close();
         }
         KafkaSender current = sender == null ? open() : sender;
         sender = current;
-        List<CompletableFuture<?>> answers = new ArrayList<>();
+        List<CompletableFuture<?>> results = new ArrayList<>();
         for (Write record : records) {
-            CompletableFuture<?> answer = send(current, record);
-            answers.add(answer);
-            if (answer.isCompletedExceptionally()) {
+            CompletableFuture<?> result = send(current, record);
+            results.add(result);
+            if (result.isCompletedExceptionally()) {
                 // Each further send would wait for metadata as long as this one.
                 break;
             }
         }
         try {
-            CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new)).join();
+            CompletableFuture.allOf(results.toArray(CompletableFuture[]::new)).join();
         } catch (CompletionException e) {
             close();
             throw e.getCause() instanceof RaftlogException known ? known : e;
@@ -95,7 +95,7 @@ final class TopicWriter implements AutoCloseable {
         return KafkaSender.idempotent(workload.library.producer(Map.of(
                 ProducerConfig.COMPRESSION_TYPE_CONFIG,
                 codecs[producers++ % codecs.length].name,
-                // A partition that knows nothing of a producer takes any of its batches as the first.
+                // A partition without state for a producer accepts any of its batches as the first.
                 ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION,
                 1,
                 ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG,
@@ -116,13 +116,13 @@ final class TopicWriter implements AutoCloseable {
             record.headers().add(Journal.TOMBSTONE_HEADER, value.encode());
         }
         var partition = topic.recorded(write.partition());
-        EventPayload asked = Journal.asked(partition, value.value());
+        EventPayload request = Journal.sendRequest(partition, value.value());
         long process = journal.newProcess();
         journal.recorder()
                 .invoke(
                         process,
                         "send",
-                        asked,
+                        request,
                         write.details()
                                 .with("untimed", true)
                                 .with("pid", producerId)
@@ -133,7 +133,7 @@ final class TopicWriter implements AutoCloseable {
                         .ok(process, "send", Journal.sent(partition, written.offset(), value.value()), Details.NONE);
                 workload.activity.add(ACKNOWLEDGED, 1);
             } else {
-                journal.failed(process, "send", asked, Details.NONE, failure);
+                journal.failed(process, "send", request, Details.NONE, failure);
             }
         });
     }

@@ -7,34 +7,34 @@ import java.util.regex.Pattern;
 
 /**
  * Log records that look like defects but are expected. Each is matched by its logger, message and exception and, if a
- * fault is the cause, only on a node that was affected by the fault at that time. A node that stops because of a disk
- * error is right if a disk error was injected; without one, it is a finding.
+ * fault is the cause, only on a node that was affected by the fault at that time. For example, a halt after a disk
+ * error is expected only if a disk error was injected.
  */
 enum Explanation {
     /** After a failed fsync it is unknown what is on the disk: the node must stop. */
     DISK_FAILED(
-            "i.r.broker.halt.NotedHalt",
+            "io.raftlog.broker.halt.NotedHalt",
             "this node stops: .+",
             "",
             ".*java\\.io\\.IOException: Input/output error",
-            Cause.FAILED_FORCE),
+            Cause.FAILED_FSYNC),
     /** The failed fsync was that of a vote for itself. The node stops, which is checked separately. */
     VOTE_NOT_FORCED(
-            "o.a.r.s.impl.LeaderElection",
+            "org.apache.ratis.server.impl.LeaderElection",
             "\\S+-LeaderElection\\d+: Failed, state=RUNNING",
             "",
             ".*java\\.io\\.IOException: Input/output error",
-            Cause.FAILED_FORCE),
+            Cause.FAILED_FSYNC),
     /** A committed entry cannot be written: the node must stop. */
     DISK_FILLED_UP(
-            "i.r.broker.halt.NotedHalt",
+            "io.raftlog.broker.halt.NotedHalt",
             "this node stops: .+",
             "",
             ".*java\\.io\\.IOException: No space left on device",
             Cause.FULL_DISK),
     /** A file was damaged while the node was down: its replica must not vote before it is rebuilt. */
     DAMAGE_FOUND_AT_START(
-            "i.raftlog.raft.gate.StartGate",
+            "io.raftlog.raft.gate.StartGate",
             "Raft group \\S+ is quarantined: (the Raft log in \\S+ ends with entry .*|\\S+\\.log at byte \\d+: .*"
                     + "|in \\S+, log_\\S+ at byte \\d+: .*; the checkpoint includes that place)",
             "",
@@ -42,73 +42,79 @@ enum Explanation {
             Cause.DAMAGED_FILE),
     /** The node stops, which is checked separately. */
     MEMBERS_NOT_WRITTEN_TO_A_FULL_DISK(
-            "o.a.r.s.storage.RaftStorage",
+            "org.apache.ratis.server.storage.RaftStorage",
             "Failed writing configuration to file:\\S+/raft-meta\\.conf",
             "",
             ".*java\\.io\\.IOException: No space left on device",
             Cause.FULL_DISK),
-    /** The same for a vote for itself. */
+    /** A candidate could not write its vote. The node stops, which is checked separately. */
     VOTE_NOT_WRITTEN_TO_A_FULL_DISK(
-            "o.a.r.s.impl.LeaderElection",
+            "org.apache.ratis.server.impl.LeaderElection",
             "\\S+-LeaderElection\\d+: Failed, state=RUNNING",
             "",
             ".*java\\.io\\.IOException: No space left on device",
             Cause.FULL_DISK),
-    /** A bit was flipped in a file that is not read at the start. The scrub finds it, or a copy for another node. */
+    /**
+     * A bit was flipped in a file that is not read at the start. The scrubber finds it, or a read for another replica.
+     */
     DAMAGE_FOUND_BY_READING(
-            "i.r.b.storage.ReplicaScrubber",
+            "io.raftlog.broker.storage.ReplicaScrubber",
             "the replica of \\S+ on this node is damaged: (\\S+\\.log at byte \\d+: .*"
                     + "|the batch at offset \\d+ of \\S+ does not match its Raft entry)",
             "",
             "",
-            Cause.CHANGED_BIT),
+            Cause.FLIPPED_BIT),
     /** The cleaner read the flipped bit before the scrub did. It never rewrites a damaged batch. */
     DAMAGE_FOUND_BY_COMPACTION(
-            "i.r.b.s.CompactionScheduler",
+            "io.raftlog.broker.storage.CompactionScheduler",
             "\\S+ cannot be compacted; .*",
             "",
             ".*CorruptLogException: \\S+\\.log at byte \\d+: .*",
-            Cause.CHANGED_BIT),
+            Cause.FLIPPED_BIT),
 
     /** The old segments stay until their replacement is on the disk. */
     COMPACTION_NOT_FORCED(
-            "i.r.b.s.CompactionScheduler",
+            "io.raftlog.broker.storage.CompactionScheduler",
             "\\S+ cannot be compacted; .*",
             "",
             ".*java\\.io\\.IOException: Input/output error",
-            Cause.FAILED_FORCE),
+            Cause.FAILED_FSYNC),
 
-    /** The same on a full disk, where even creating a file may fail. */
+    /** On a full disk, compaction may even fail to create a file. */
     COMPACTION_ON_A_FULL_DISK(
-            "i.r.b.s.CompactionScheduler",
+            "io.raftlog.broker.storage.CompactionScheduler",
             "\\S+ cannot be compacted; .*",
             "",
             ".*: No space left on device",
             Cause.FULL_DISK),
 
     /** Every start logs why the node stopped before. The stop itself was checked when it happened. */
-    STOP_TOLD_AGAIN(
-            "i.r.broker.storage.HaltHistory", "before this start, node \\d+ stopped itself at .*", "", "", Cause.NONE),
-    /** The same in the printed output. */
-    STOP_PRINTED_AGAIN("", "node \\d+ of \\S+  pid .*", "  before: node \\d+ stopped itself at .*", "", Cause.NONE),
+    PREVIOUS_HALT_LOGGED(
+            "io.raftlog.broker.storage.HaltHistory",
+            "before this start, node \\d+ stopped itself at .*",
+            "",
+            "",
+            Cause.NONE),
+    /** Every start also prints why the node stopped before. */
+    PREVIOUS_HALT_PRINTED("", "node \\d+ of \\S+  pid .*", "  before: node \\d+ stopped itself at .*", "", Cause.NONE),
     /** A leader sends until it learns that a follower is closing; Ratis logs this as ERROR. */
     APPEND_WHILE_A_REPLICA_CLOSES(
-            "o.a.r.s.RaftServer$Division",
+            "org.apache.ratis.server.RaftServer$Division",
             "\\S+: Failed appendEntries\\* .*",
             "org\\.apache\\.ratis\\.protocol\\.exceptions\\.ServerNotReadyException: \\S+ is not in \\[STARTING, RUNNING]:"
                     + " current state is (CLOSING|CLOSED)",
             "",
             Cause.NONE),
     /** A leader saw a higher term while it prepared an append; its appenders end with its leadership. */
-    TERM_WENT_ON_UNDER_AN_APPENDER(
-            "o.a.r.s.l.LogAppenderDaemon",
+    APPENDER_SAW_A_HIGHER_TERM(
+            "org.apache.ratis.server.leader.LogAppenderDaemon",
             "\\S+-LogAppenderDaemon failed",
             "java\\.lang\\.IllegalStateException: currentTerm: expected == \\d+ but computed == \\d+",
             "",
             Cause.NONE),
     /** The appender to a removed member was interrupted while it read an entry. */
-    APPENDER_ENDED_AS_IT_READ(
-            "o.a.r.server.raftlog.RaftLog",
+    APPENDER_INTERRUPTED(
+            "org.apache.ratis.server.raftlog.RaftLog",
             "\\S+: Failed readStateMachineData for .*",
             "java\\.lang\\.InterruptedException",
             "",
@@ -116,23 +122,23 @@ enum Explanation {
     /**
      * The coordinator was closed with work in its queue, because this node no longer coordinates. Callers get an error.
      */
-    COORDINATOR_CLOSED_AT_WORK(
-            "o.a.k.c.c.r.CoordinatorRuntime",
+    COORDINATOR_CLOSED_WITH_PENDING_EVENTS(
+            "org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime",
             "consumer groups: Execution of .+ failed due to EventProcessor is closed\\.\\.",
             "java\\.util\\.concurrent\\.RejectedExecutionException: EventProcessor is closed\\.",
             "",
             Cause.NONE),
-    /** The group log could not commit in time what a timer wrote, as at the end of a rebalance. The members join again. */
+    /** A timer's write, such as the end of a rebalance, was not committed in time. The members rejoin. */
     GROUP_TIMER_NOT_COMMITTED(
-            "o.a.k.c.c.r.CoordinatorTimerImpl",
+            "org.apache.kafka.coordinator.common.runtime.CoordinatorTimerImpl",
             ".+ The write event .+ for the timer .+ failed due to .+\\. Ignoring it\\. ?",
             "org\\.apache\\.kafka\\.common\\.errors\\.(Timeout|CoordinatorNotAvailable)Exception: .+",
             "",
             Cause.NONE),
 
-    /** Offsets, or the end of a transaction, came when that had ended, as after its time-out. They were refused. */
+    /** Offsets or a marker arrived after their transaction had ended, for example by its timeout, and were refused. */
     OFFSETS_AFTER_THEIR_TRANSACTION(
-            "o.a.k.c.c.r.CoordinatorRuntime",
+            "org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime",
             "consumer groups: Failed to write records to .+ due to an unexpected error: .+",
             "org\\.apache\\.kafka\\.common\\.errors\\.InvalidTxnStateException: .+",
             "",
@@ -141,19 +147,19 @@ enum Explanation {
     /** The fault that must have been injected. */
     private enum Cause {
         NONE,
-        FAILED_FORCE,
+        FAILED_FSYNC,
         FULL_DISK,
         DAMAGED_FILE,
-        CHANGED_BIT;
+        FLIPPED_BIT;
 
-        boolean isThere(FaultPeriod fault, Instant time) {
+        boolean matches(FaultPeriod fault, Instant time) {
             FaultKind kind = fault.kind();
             return switch (this) {
                 case NONE -> true;
-                case FAILED_FORCE -> kind == FaultKind.FSYNC && fault.covers(time);
+                case FAILED_FSYNC -> kind == FaultKind.FSYNC && fault.covers(time);
                 case FULL_DISK -> kind == FaultKind.DISK_FULL && fault.covers(time);
                 case DAMAGED_FILE -> (kind == FaultKind.BIT_ROT || kind == FaultKind.TRUNCATE) && fault.covers(time);
-                case CHANGED_BIT -> kind == FaultKind.BIT_ROT && fault.covers(time);
+                case FLIPPED_BIT -> kind == FaultKind.BIT_ROT && fault.covers(time);
             };
         }
     }
@@ -176,16 +182,25 @@ enum Explanation {
         this.cause = cause;
     }
 
-    /** @param ofTheNode the faults that affected the node of the record */
-    boolean explains(LogRecord record, List<FaultPeriod> ofTheNode) {
-        return record.logger().equals(logger)
+    /** The full name of the logger; empty for printed output. */
+    String logger() {
+        return logger;
+    }
+
+    Pattern message() {
+        return message;
+    }
+
+    /** @param nodeFaults the faults that affected the node of the record */
+    boolean explains(LogRecord record, List<FaultPeriod> nodeFaults) {
+        return record.isFrom(logger)
                 && message.matcher(record.message()).matches()
                 && thrown.matcher(record.thrown()).matches()
                 && root.matcher(record.root()).matches()
-                && (cause == Cause.NONE || ofTheNode.stream().anyMatch(fault -> isThere(fault, record)));
+                && (cause == Cause.NONE || nodeFaults.stream().anyMatch(fault -> matches(fault, record)));
     }
 
-    private boolean isThere(FaultPeriod fault, LogRecord record) {
-        return record.time().filter(time -> cause.isThere(fault, time)).isPresent();
+    private boolean matches(FaultPeriod fault, LogRecord record) {
+        return record.time().filter(time -> cause.matches(fault, time)).isPresent();
     }
 }

@@ -28,6 +28,22 @@ public record LogRecord(
         more = List.copyOf(more);
     }
 
+    /** Whether the logger has this full name. A log may abbreviate each package to its first letter. */
+    boolean isFrom(String fullName) {
+        String[] actual = logger.split("\\.", -1);
+        String[] expected = fullName.split("\\.", -1);
+        if (actual.length != expected.length) {
+            return false;
+        }
+        for (int i = 0; i < actual.length; i++) {
+            boolean abbreviated = i < actual.length - 1 && actual[i].length() == 1 && expected[i].startsWith(actual[i]);
+            if (!abbreviated && !actual[i].equals(expected[i])) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** The first line of the exception; empty if there is none. */
     String thrown() {
         return more.isEmpty() ? "" : more.get(0);

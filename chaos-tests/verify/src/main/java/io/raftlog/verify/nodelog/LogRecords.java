@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 public final class LogRecords {
     static final String CAUSE = "Caused by: ";
 
-    private static final int LINES_KEPT = 60;
-    private static final int CAUSES_KEPT = 40;
-    private static final int WIDTH_KEPT = 2_000;
+    private static final int MAX_LINES = 60;
+    private static final int MAX_CAUSES = 40;
+    private static final int MAX_LINE_LENGTH = 2_000;
     private static final Pattern HEAD =
             Pattern.compile("(\\d{4}-\\d\\d-\\d\\dT[\\d:.]+Z) +([A-Z]+) +\\[(.*?)] (\\S+): (.*)", Pattern.DOTALL);
 
@@ -38,13 +38,13 @@ public final class LogRecords {
 
     /** The next line; {@code number} counts from 1. */
     public void add(long number, String line) {
-        String kept = line.length() <= WIDTH_KEPT ? line : line.substring(0, WIDTH_KEPT);
+        String kept = line.length() <= MAX_LINE_LENGTH ? line : line.substring(0, MAX_LINE_LENGTH);
         Optional<LogRecord> begun = head(number, kept);
         if (begun.isPresent()) {
             begin(begun.get());
-        } else if (current == null || (current.time().isEmpty() && !isOfTrace(kept))) {
+        } else if (current == null || (current.time().isEmpty() && !isStackTraceLine(kept))) {
             begin(new LogRecord(file, number, Optional.empty(), "", "", kept, kept, List.of()));
-        } else if (more.size() < LINES_KEPT + (kept.startsWith(CAUSE) ? CAUSES_KEPT : 0)) {
+        } else if (more.size() < MAX_LINES + (kept.startsWith(CAUSE) ? MAX_CAUSES : 0)) {
             more.add(kept);
         }
     }
@@ -91,7 +91,7 @@ public final class LogRecords {
         }
     }
 
-    private static boolean isOfTrace(String line) {
+    private static boolean isStackTraceLine(String line) {
         return line.isEmpty() || Character.isWhitespace(line.charAt(0)) || line.startsWith(CAUSE);
     }
 }

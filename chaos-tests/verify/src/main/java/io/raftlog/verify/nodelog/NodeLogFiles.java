@@ -25,7 +25,7 @@ public final class NodeLogFiles {
                     records.add(lines.number(), new String(line, StandardCharsets.UTF_8));
                     line = lines.next();
                 }
-            } catch (EOFException | ZipException cutShort) {
+            } catch (EOFException | ZipException truncated) {
                 // The node was killed while it compressed this file; the original is still there.
             }
             records.end();

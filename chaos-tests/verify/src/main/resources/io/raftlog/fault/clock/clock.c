@@ -1,6 +1,6 @@
 /*
- * Preloaded into a node: its time of day is the machine's and an offset, in nanoseconds, that stands in the file which the
- * environment's NODE_CLOCK names. The clocks that only count up, and with them all waiting, stay as they are.
+ * Preloaded into a node: adds an offset to the wall clock. The offset, in nanoseconds, is in the file that the
+ * environment variable NODE_CLOCK names. Monotonic clocks, and with them all timeouts, are not affected.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>

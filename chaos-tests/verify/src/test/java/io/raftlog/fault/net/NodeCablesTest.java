@@ -22,37 +22,37 @@ import org.junit.jupiter.api.Test;
 @Slow("waits for messages while cables are pulled")
 class NodeCablesTest {
     private static final int PORT = 9_000;
-    private static final int SOON_MS = 300;
-    private static final int PATIENCE_MS = 20_000;
+    private static final int SHORT_TIMEOUT_MS = 300;
+    private static final int TIMEOUT_MS = 20_000;
 
     private NodeCables cables = NodeCables.NONE;
 
     @BeforeEach
-    void lay() {
+    void create() {
         assumeTrue(NodeCables.unavailable().isEmpty(), () -> "no cables: " + NodeCables.unavailable());
-        cables = NodeCables.laidTo(2);
+        cables = NodeCables.create(2);
     }
 
     @AfterEach
-    void takeAway() {
+    void remove() {
         cables.close();
     }
 
     @Test
-    void whatIsSaidWhileACableIsPulledArrivesWhenItIsBack() throws Exception {
+    void bytesSentWhileACableIsPulledArriveAfterItIsPlugged() throws Exception {
         Process echo = listening(1);
-        try (Socket before = connected(1, PATIENCE_MS)) {
+        try (Socket before = connected(1, TIMEOUT_MS)) {
             before.getOutputStream().write(1);
             assertThat(before.getInputStream().read()).isEqualTo(1);
 
             cables.pull(1);
             before.getOutputStream().write(2);
-            before.setSoTimeout(SOON_MS);
+            before.setSoTimeout(SHORT_TIMEOUT_MS);
             assertThatThrownBy(() -> before.getInputStream().read()).isInstanceOf(SocketTimeoutException.class);
-            assertThatThrownBy(() -> connected(1, SOON_MS)).isInstanceOf(SocketTimeoutException.class);
+            assertThatThrownBy(() -> connected(1, SHORT_TIMEOUT_MS)).isInstanceOf(SocketTimeoutException.class);
 
             cables.plug(1);
-            before.setSoTimeout(PATIENCE_MS);
+            before.setSoTimeout(TIMEOUT_MS);
             assertThat(before.getInputStream().read()).isEqualTo(2);
         } finally {
             echo.destroyForcibly().waitFor();
@@ -60,10 +60,10 @@ class NodeCablesTest {
     }
 
     @Test
-    void aNodeWithoutACableKeepsTheOthersFromNothing() throws Exception {
+    void aPulledCableDoesNotAffectOtherNodes() throws Exception {
         Process echo = listening(2);
         cables.pull(1);
-        try (Socket other = connected(2, PATIENCE_MS)) {
+        try (Socket other = connected(2, TIMEOUT_MS)) {
             other.getOutputStream().write(1);
 
             assertThat(other.getInputStream().read()).isEqualTo(1);
@@ -74,11 +74,11 @@ class NodeCablesTest {
 
     @Test
     void aConnectionToAClosedPortIsRefused() {
-        assertThatThrownBy(() -> connected(1, PATIENCE_MS)).isInstanceOf(ConnectException.class);
+        assertThatThrownBy(() -> connected(1, TIMEOUT_MS)).isInstanceOf(ConnectException.class);
     }
 
     @Test
-    void nothingStaysBehind() {
+    void closeRemovesAllLinksAndNamespaces() {
         String ours = place(1).networkNamespace().orElseThrow();
 
         cables.close();
@@ -117,7 +117,7 @@ class NodeCablesTest {
         return Objects.requireNonNull(cables.places().get(node));
     }
 
-    /** Sends back what it is sent, on one connection. */
+    /** An echo server for one connection. */
     static final class Echo {
         private Echo() {}
 

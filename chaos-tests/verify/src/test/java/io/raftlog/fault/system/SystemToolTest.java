@@ -18,17 +18,17 @@ class SystemToolTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
 
     @Test
-    void whatItPrintsIsReturnedAndAFailureTellsIt() {
+    void theOutputIsReturnedOrIsPartOfTheFailure() {
         assertThat(SystemTool.run("sh", "-c", "echo well; echo done >&2")).isEqualTo("well\ndone");
         assertThatThrownBy(() -> SystemTool.run("sh", "-c", "echo no such disk; exit 3"))
                 .isInstanceOf(UncheckedIOException.class)
                 .hasMessageContaining("no such disk");
     }
 
-    /** It says nothing and keeps its output open, as an {@code umount} does whose disk does not answer. */
+    /** The program prints nothing and keeps its output open, like {@code umount} on a disk that hangs. */
     @Test
     @Timeout(120)
-    void aProgramThatHangsIsKilledAndTold() {
+    void aProgramThatHangsIsKilledAndReported() {
         Set<ProcessHandle> before = children();
 
         assertThatThrownBy(() -> SystemTool.run(SHORT, Map.of(), List.of("sleep", "600")))

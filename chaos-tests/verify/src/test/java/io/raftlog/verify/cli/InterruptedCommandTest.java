@@ -36,7 +36,7 @@ class InterruptedCommandTest {
     private final List<Process> commands = new ArrayList<>();
 
     @AfterEach
-    void killWhatIsLeft() {
+    void killRemainingProcesses() {
         commands.forEach(Process::destroyForcibly);
         nodes().forEach(ProcessHandle::destroyForcibly);
     }
@@ -44,7 +44,7 @@ class InterruptedCommandTest {
     @Test
     void aDemoWhoseNodesAreStarting() throws Exception {
         Process demo = start("demo");
-        awaitOf(demo, () -> nodes().findAny().isPresent() && pids().findAny().isPresent());
+        awaitWhileRunning(demo, () -> nodes().findAny().isPresent() && pids().findAny().isPresent());
 
         interrupt(demo);
 
@@ -54,18 +54,18 @@ class InterruptedCommandTest {
     @Test
     void aDemoWhoseKilledNodeIsRestarting() throws Exception {
         Process demo = start("demo", "--records", "20000");
-        awaitOf(demo, () -> printed().contains("kill -9"));
+        awaitWhileRunning(demo, () -> printed().contains("kill -9"));
 
         signal("TERM", demo);
 
         assertNothingIsLeft(demo);
     }
 
-    /** With disks and cables of their own where there can be some. */
+    /** The nodes have their own disks and networks if the machine supports that. */
     @Test
     void aVerificationWhoseNodesAreStarting() throws Exception {
         Process verify = start("verify", "--faults", "all");
-        awaitOf(verify, () -> pids().findAny().isPresent());
+        awaitWhileRunning(verify, () -> pids().findAny().isPresent());
 
         interrupt(verify);
 
@@ -74,9 +74,9 @@ class InterruptedCommandTest {
     }
 
     @Test
-    void aVerificationThatIsLaidOut() throws Exception {
+    void aVerificationThatIsCreatingItsTestbed() throws Exception {
         Process verify = start("verify", "--faults", "all");
-        awaitOf(verify, () -> temporary().findAny().isPresent());
+        awaitWhileRunning(verify, () -> temporary().findAny().isPresent());
 
         interrupt(verify);
 
@@ -101,7 +101,7 @@ class InterruptedCommandTest {
         return process;
     }
 
-    private void awaitOf(Process command, BooleanSupplier condition) {
+    private void awaitWhileRunning(Process command, BooleanSupplier condition) {
         await().atMost(DEADLINE).pollInterval(Duration.ofMillis(5)).until(() -> {
             assertThat(command.isAlive()).as(this::printed).isTrue();
             return condition.getAsBoolean();
@@ -109,8 +109,7 @@ class InterruptedCommandTest {
     }
 
     /**
-     * Ctrl-C; or SIGTERM, where the tests run in the background of a shell: what is started there ignores the other, and so
-     * does all that it starts.
+     * Sends SIGINT, or SIGTERM if SIGINT is ignored: a shell's background jobs and their children ignore it.
      */
     private static void interrupt(Process command) throws Exception {
         signal(ignoresCtrlC(command) ? "TERM" : "INT", command);
@@ -140,12 +139,12 @@ class InterruptedCommandTest {
     private void assertNothingIsLeft(Process command) throws Exception {
         assertThat(command.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS)).isTrue();
         assertThat(command.exitValue())
-                .as("ended by the signal, not by having done everything")
+                .as("the command was ended by the signal")
                 .isIn(ENDED_BY_SIGINT, ENDED_BY_SIGTERM);
 
         assertThat(nodes()).as(printed()).isEmpty();
         assertThat(temporary()).as(printed()).isEmpty();
-        // What becomes of the command once its nodes are gone is no news.
+        // The command must not report the failures that follow from the removal of its nodes.
         assertThat(printed()).doesNotContain("Exception");
         assertThat(printed().lines()).noneMatch(line -> line.startsWith("RL-"));
     }
@@ -160,21 +159,21 @@ class InterruptedCommandTest {
         }
     }
 
-    /** What the command laid out. */
+    /** The temporary directories of the command. */
     private Stream<Path> temporary() {
         return list(folder).filter(path -> path.getFileName().toString().matches("raftlog-(demo|verify)-.*"));
     }
 
-    /** Of nodes that were written down. */
+    /** The process ids that the cluster has recorded. */
     private Stream<Long> pids() {
         return temporary()
-                .flatMap(place -> Stream.of(place, place.resolve("cluster")))
+                .flatMap(directory -> Stream.of(directory, directory.resolve("cluster")))
                 .flatMap(root -> LocalCluster.open(root).stream())
                 .flatMap(cluster -> cluster.nodes().stream())
                 .flatMap(node -> node.pid().stream());
     }
 
-    /** Written down or not. */
+    /** All node processes, recorded or not. */
     private Stream<ProcessHandle> nodes() {
         return ProcessHandle.allProcesses()
                 .filter(process -> commands.stream().noneMatch(command -> command.pid() == process.pid()))

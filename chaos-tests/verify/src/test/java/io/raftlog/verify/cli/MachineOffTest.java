@@ -37,12 +37,14 @@ import org.junit.jupiter.api.io.TempDir;
  * Three nodes on network hosts of their own, of which one is off, as after a power cut: connections to it are neither
  * accepted nor refused. On the loopback interface this cannot happen.
  */
-@Slow("three nodes on hosts of their own, which take root")
+@Slow("three nodes on hosts of their own, which needs root")
 @Timeout(value = 4, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class MachineOffTest {
     private static final int FIRST_PORT = 25_001;
     private static final int RECORDS = 200;
-    /** The time that a call has. A busy machine needs some of it; without a limit of its own, connecting takes 30 s. */
+    /**
+     * The request timeout. It must stay below the 30 s that a connection attempt would take without its own timeout.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private static final Duration DEADLINE = Duration.ofSeconds(60);
@@ -56,7 +58,7 @@ class MachineOffTest {
     @BeforeAll
     static void start() {
         assumeTrue(NodeCables.unavailable().isEmpty(), () -> "no network hosts: " + NodeCables.unavailable());
-        cables = NodeCables.laidTo(3);
+        cables = NodeCables.create(3);
         cluster = LocalCluster.create(
                 folder.resolve("cluster"),
                 LocalCluster.Layout.DEFAULT.withFirstPort(FIRST_PORT).withPlaces(cables.places()));
@@ -82,7 +84,7 @@ class MachineOffTest {
     void everyCommandSucceeds() {
         cables.pull(metadataLeader());
 
-        // Each asks a node that chance selects: with so many, some ask the one that is off first.
+        // Each command starts at a random node, so some of them try the unreachable node first.
         List<String> failed = Stream.of(
                         "topic create refunds -p 3 -c cleanup.policy=compact",
                         "topic list",
@@ -134,7 +136,7 @@ class MachineOffTest {
             cables.pull(metadataLeader());
 
             send(producer, RECORDS);
-            // Each begins at another node, so one of them at the node that is off.
+            // Each request starts at another node, so one of them tries the unreachable node first.
             for (String topic : List.of("parcels", "letters", "bills")) {
                 client.admin().createTopic(NewTopic.of(topic)).join();
             }

@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** A command's surroundings in a test: nothing is a terminal, the environment is empty, what is printed is kept. */
+/** The standard streams and the environment of a command in a test. Captures the output; no stream is a terminal. */
 record TestStdio(Stdio stdio, ByteArrayOutputStream out, ByteArrayOutputStream err) {
     static TestStdio create() {
         return create(Path.of("/nonexistent"), Map.of(), "");
@@ -33,7 +33,7 @@ record TestStdio(Stdio stdio, ByteArrayOutputStream out, ByteArrayOutputStream e
         return new TestStdio(stdio, out, err);
     }
 
-    /** The same where each write to standard output fails with this. */
+    /** A variant in which each write to standard output fails with this message. */
     Stdio writingTo(String failure) {
         return stdio.withOut(new Stdout(new OutputStream() {
             @Override

@@ -49,7 +49,7 @@ class VerifyHistoryTest {
     }
 
     @Test
-    void anInvalidOneIsExitFiveAndSaysWhatAndWhere() {
+    void anInvalidHistoryIsExitFiveAndListsItsAnomalies() {
         TestStdio run = on(LOST);
 
         assertThat(run.run("verify", "history", "-")).isEqualTo(5);
@@ -63,7 +63,7 @@ class VerifyHistoryTest {
     }
 
     @Test
-    void asJsonItHasAStableShape() {
+    void theJsonOutputIsStable() {
         TestStdio run = on(LOST);
 
         assertThat(run.run("verify", "history", "-", "-o", "jsonl", "--config", "{\"max_gap\":30}"))
@@ -78,9 +78,9 @@ class VerifyHistoryTest {
     }
 
     @Test
-    void aFileMayBePackedAndSoMayItsSettingsBeAFile() throws IOException {
-        Path packed = directory.resolve("history.jsonl.gz");
-        try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(packed))) {
+    void aHistoryMayBeCompressedAndSettingsMayBeInAFile() throws IOException {
+        Path compressed = directory.resolve("history.jsonl.gz");
+        try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(compressed))) {
             out.write(LOST.getBytes(UTF_8));
         }
         Files.writeString(directory.resolve("settings.json"), "{\"log_start\":2, \"gapless\":false}");
@@ -91,7 +91,7 @@ class VerifyHistoryTest {
     }
 
     @Test
-    void whatIsNoHistoryIsUsageAndSaysWhere() {
+    void aMalformedHistoryIsAUsageErrorWithItsPosition() {
         TestStdio run = on(VALID + "{\"i\":4,\"t\":5,\"p\":1,\"type\":\"inv");
 
         assertThat(run.run("verify", "history", "-")).isEqualTo(2);
@@ -101,7 +101,7 @@ class VerifyHistoryTest {
     }
 
     @Test
-    void aMissingFileAndAWrongSettingAreToldApart() {
+    void aMissingFileAndAnUnknownSettingHaveDifferentExitCodes() {
         assertThat(on("").run("verify", "history", "nowhere.jsonl")).isEqualTo(3);
         TestStdio run = on(VALID);
 

@@ -17,13 +17,13 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A run in which clients see nothing wrong, and a node says that something is. */
-@Slow("a verification, with all that comes after it")
+/** A run in which clients see no anomaly, but a node logs a broken invariant. */
+@Slow("a complete verification of one node process")
 class VerifyNodeLogsTest {
     private static final int FIRST_PORT = 22_041;
     private static final String DEFECT =
             "2026-11-21T03:41:36.000Z WARN  [x] a.B: it failed\njava.lang.IllegalStateException: 7 after 9\n";
-    private static final String NONE = """
+    private static final String EXPLAINED = """
             2026-11-21T03:54:37.409Z ERROR [x] o.a.r.s.RaftServer$Division: n1@group-1: Failed appendEntries* n3->n1#24-t70
             org.apache.ratis.protocol.exceptions.ServerNotReadyException: n1@group-1 is not in [STARTING, RUNNING]: \
             current state is CLOSING
@@ -33,7 +33,7 @@ class VerifyNodeLogsTest {
     private Path folder;
 
     @Test
-    void whatANodeLoggedMakesARunFail() throws Exception {
+    void aDefectInANodeLogFailsTheRun() throws Exception {
         LocalCluster cluster = LocalCluster.create(
                 folder.resolve("cluster"),
                 LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(FIRST_PORT));
@@ -41,7 +41,7 @@ class VerifyNodeLogsTest {
         try (Testbed testbed = Testbed.of(cluster, 7)) {
             cluster.start();
             Path rolled = cluster.node(1).logFile().resolveSibling("node.7.log");
-            Files.writeString(rolled, NONE + DEFECT);
+            Files.writeString(rolled, EXPLAINED + DEFECT);
             VerifyPlan plan = VerifyPlan.scenario(
                     WorkloadPlan.of("logs", 7).withReplicationFactor(1), Duration.ofSeconds(2), List.of(), report);
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Where a report cannot go is told before anything is started. */
+/** An unusable report directory is refused before any node is started. */
 class VerifyReportFolderTest {
     @TempDir
     private Path folder;
@@ -24,16 +24,16 @@ class VerifyReportFolderTest {
     }
 
     @Test
-    void aFolderThatHoldsSomethingIsUsage() {
+    void aNonEmptyDirectoryIsAUsageError() {
         assertThat(run.run("verify", "--duration", "1s", "--report", ".")).isEqualTo(2);
 
         assertThat(run.said())
                 .startsWith("raftlog: --report: ")
-                .contains("is not empty: a report goes to a directory of its own");
+                .contains("is not empty: a report needs its own directory");
     }
 
     @Test
-    void soIsAFileAndWhatWouldLieInOne() {
+    void aFileOrAPathBelowAFileIsAUsageError() {
         assertThat(run.run("verify", "--duration", "1s", "--report", "notes.txt"))
                 .isEqualTo(2);
         assertThat(run.run("verify", "--duration", "1s", "--report", "notes.txt/report"))
@@ -45,7 +45,7 @@ class VerifyReportFolderTest {
     }
 
     @Test
-    void forAGivenClusterItIsToldBeforeThatIsLookedFor() {
+    void theDirectoryIsCheckedBeforeConnectingToAnExternalCluster() {
         assertThat(run.run("verify", "-b", "127.0.0.1:1", "--report", ".")).isEqualTo(2);
     }
 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class VerifyViewTest {
     @Test
-    void whatIsWrongComesBeforeHowMuchWasTried() {
+    void problemsAreListedBeforeCounts() {
         VerifyResult result = result("invalid", Map.of("lost-acked", 1_200L), List.of("node 2 did not come back"));
 
         assertThat(VerifyView.lines(result))
@@ -28,7 +28,7 @@ class VerifyViewTest {
     }
 
     @Test
-    void aProgramReadsTheSame() {
+    void theJsonOutputHasTheSameContent() {
         assertThat(Json.line(result("valid", Map.of(), List.of())))
                 .isEqualTo("{\"verdict\":\"valid\",\"seed\":42,\"seconds\":71.5,\"operations\":{\"acknowledged\":12000,"
                         + "\"retried\":3,\"succeeded\":20000,\"refused\":9,\"unknown\":7,\"read\":40000},"
@@ -49,7 +49,7 @@ class VerifyViewTest {
                 Map.of("trimmed", Map.of("deleted", 1_500L)),
                 812.4,
                 Map.of("kill", 2L),
-                List.of(new VerifyResult.FaultDone("kill", "kill -9 of node 2", true, 3.5, 2, 4.25, "")),
+                List.of(new VerifyResult.FaultResult("kill", "kill -9 of node 2", true, 3.5, 2, 4.25, "")),
                 Map.of("power", "needs disks"),
                 new VerifyResult.Replicas(3, 4_100_000, 0),
                 anomalies,

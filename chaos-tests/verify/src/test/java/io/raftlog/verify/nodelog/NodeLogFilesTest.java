@@ -26,8 +26,8 @@ class NodeLogFilesTest {
     private Path folder;
 
     @Test
-    void rolledAndPackedFilesAreReadToo() throws IOException {
-        Files.write(folder.resolve("node.1.log.gz"), packed(FIRST + THROWN));
+    void rolledAndCompressedFilesAreRead() throws IOException {
+        Files.write(folder.resolve("node.1.log.gz"), gzip(FIRST + THROWN));
         Files.writeString(folder.resolve("node.log"), THROWN + FIRST);
         Files.writeString(
                 folder.resolve("stdout.log"), "ready\nException in thread \"x\" a.C\n\tat a.B.c(B.java:1)\nbye\n");
@@ -50,8 +50,8 @@ class NodeLogFilesTest {
     }
 
     @Test
-    void aFileThatAKillLeftHalfPackedIsReadAsFarAsItGoes() throws IOException {
-        byte[] whole = packed(FIRST + THROWN.repeat(1_000));
+    void aTruncatedGzipFileIsReadUpToItsEnd() throws IOException {
+        byte[] whole = gzip(FIRST + THROWN.repeat(1_000));
         Files.write(folder.resolve("node.1.log.gz"), Arrays.copyOf(whole, whole.length - 9));
         Files.write(folder.resolve("node.2.log.gz"), Arrays.copyOf(whole, 5));
         Files.writeString(folder.resolve("node.log"), FIRST);
@@ -63,7 +63,7 @@ class NodeLogFilesTest {
     }
 
     @Test
-    void ofALongRecordItsBeginAndItsCausesAreKept() throws IOException {
+    void aLongRecordKeepsItsFirstLinesAndItsCauses() throws IOException {
         String frames = "\tat a.B.c(B.java:1)\n".repeat(10_000);
         Files.writeString(
                 folder.resolve("node.log"),
@@ -81,10 +81,10 @@ class NodeLogFilesTest {
         return records;
     }
 
-    private static byte[] packed(String text) throws IOException {
+    private static byte[] gzip(String text) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (OutputStream packing = new GZIPOutputStream(bytes)) {
-            packing.write(text.getBytes(StandardCharsets.UTF_8));
+        try (OutputStream out = new GZIPOutputStream(bytes)) {
+            out.write(text.getBytes(StandardCharsets.UTF_8));
         }
         return bytes.toByteArray();
     }

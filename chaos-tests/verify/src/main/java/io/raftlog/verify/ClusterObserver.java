@@ -23,23 +23,23 @@ import java.util.concurrent.TimeoutException;
  *
  * <p>Confined to one thread.
  */
-final class Observer implements ClusterHealth {
-    /** A replica that is at most this far behind during writes is following. */
-    private static final long FOLLOWS = 64;
+final class ClusterObserver implements ClusterHealth {
+    /** A replica that is at most this far behind during writes counts as caught up. */
+    private static final long MAX_ENTRIES_BEHIND = 64;
 
-    private static final int ANSWER_SECONDS = 10;
+    private static final int REQUEST_TIMEOUT_SECONDS = 10;
 
     private final RaftlogClient client;
     private final WorkloadPlan workload;
 
-    Observer(ClientConfig config, WorkloadPlan workload) {
+    ClusterObserver(ClientConfig config, WorkloadPlan workload) {
         this.client = RaftlogClient.connect(config);
         this.workload = workload;
     }
 
     /** The leader of a partition, if it is known. */
     Optional<Integer> leaderOf(int partition) throws InterruptedException {
-        return answer(client.admin().listTopics())
+        return await(client.admin().listTopics())
                 .flatMap(topics -> topics.stream()
                         .filter(found -> found.name().equals(workload.topic()))
                         .findFirst())
@@ -50,7 +50,7 @@ final class Observer implements ClusterHealth {
     }
 
     Optional<Integer> metadataLeader() throws InterruptedException {
-        return answer(client.admin().describeCluster())
+        return await(client.admin().describeCluster())
                 .map(ClusterDescription::metadataLeader)
                 .filter(leader -> leader.isPresent())
                 .map(leader -> leader.getAsInt());
@@ -58,7 +58,7 @@ final class Observer implements ClusterHealth {
 
     @Override
     public List<String> notRecovered(boolean quiet) throws InterruptedException {
-        Optional<ClusterDescription> cluster = answer(client.admin().describeCluster());
+        Optional<ClusterDescription> cluster = await(client.admin().describeCluster());
         if (cluster.isEmpty()) {
             return List.of("the nodes do not report their status");
         }
@@ -75,19 +75,19 @@ final class Observer implements ClusterHealth {
             }
             status.peers().stream()
                     .filter(NodeStatus.Peer::suspected)
-                    .forEach(peer -> problems.add("node " + node.nodeId() + " does not hear node " + peer.nodeId()));
+                    .forEach(peer -> problems.add("node " + node.nodeId() + " suspects node " + peer.nodeId()));
             status.quarantined()
                     .forEach(replica ->
                             problems.add("node " + node.nodeId() + " has a quarantined replica: " + replica));
             replicas.addAll(status.replicas());
         }
-        problems.addAll(answer(client.admin().placement().describe())
+        problems.addAll(await(client.admin().placement().describe())
                 .map(placement -> placement.moves().stream()
                         .map(move -> "a replica of " + move.partition() + " is moving: " + move.phase())
                         .toList())
                 .orElse(List.of("the cluster does not report its replica moves")));
 
-        answer(client.admin().listTopics()).orElse(List.of()).stream()
+        await(client.admin().listTopics()).orElse(List.of()).stream()
                 .filter(found -> workload.topics().stream().anyMatch(plan -> plan.isOwnName(found.name())))
                 .forEach(found -> found.partitions()
                         .forEach(partition -> problemsOf(found.name(), partition, replicas, quiet, problems)));
@@ -99,7 +99,7 @@ final class Observer implements ClusterHealth {
 
     /** The partitions that exist, by the name of their directory; empty if the cluster does not answer. */
     Optional<Map<String, ReplicaComparison.Cleanup>> partitions() throws InterruptedException {
-        return answer(client.admin().listTopics()).map(topics -> {
+        return await(client.admin().listTopics()).map(topics -> {
             Map<String, ReplicaComparison.Cleanup> partitions = new HashMap<>();
             topics.forEach(topic -> topic.partitions()
                     .forEach(partition -> partitions.put(
@@ -120,9 +120,9 @@ final class Observer implements ClusterHealth {
         return keepsAll ? ReplicaComparison.Cleanup.NONE : ReplicaComparison.Cleanup.DELETION;
     }
 
-    /** Readers wait for these. */
+    /** Consumers of committed records cannot read past these transactions. */
     private List<String> unfinishedTransactions() throws InterruptedException {
-        return answer(client.admin().listTransactions())
+        return await(client.admin().listTransactions())
                 .map(transactions -> transactions.stream()
                         .filter(transaction -> workload.isOwn(transaction.id()))
                         .map(transaction -> "transaction " + transaction.id() + " is " + transaction.state())
@@ -147,7 +147,8 @@ final class Observer implements ClusterHealth {
             problems.add(name + " has " + replicas.size() + " replicas open");
         } else if (leader.get().followers().size() < partition.replicas().size() - 1) {
             problems.add(name + " has a replica that is being rebuilt");
-        } else if (leader.get().followers().stream().anyMatch(each -> each.entriesBehind() > (quiet ? 0 : FOLLOWS))) {
+        } else if (leader.get().followers().stream()
+                .anyMatch(each -> each.entriesBehind() > (quiet ? 0 : MAX_ENTRIES_BEHIND))) {
             problems.add(name + " has replicas that are behind");
         } else if (quiet
                 && replicas.stream()
@@ -157,10 +158,10 @@ final class Observer implements ClusterHealth {
         }
     }
 
-    /** Empty if there was no answer. */
-    private static <T> Optional<T> answer(CompletableFuture<T> answer) throws InterruptedException {
+    /** Empty if the request failed or timed out. */
+    private static <T> Optional<T> await(CompletableFuture<T> response) throws InterruptedException {
         try {
-            return Optional.of(answer.get(ANSWER_SECONDS, TimeUnit.SECONDS));
+            return Optional.of(response.get(REQUEST_TIMEOUT_SECONDS, TimeUnit.SECONDS));
         } catch (ExecutionException | TimeoutException | RaftlogException e) {
             return Optional.empty();
         }

@@ -11,11 +11,11 @@ import java.util.Optional;
  *
  * <p>Immutable.
  */
-public final class NodeLogJudge {
+public final class NodeLogChecker {
     private final List<FaultPeriod> faults;
 
     /** @param faults all faults of the run */
-    public NodeLogJudge(int node, List<FaultPeriod> faults) {
+    public NodeLogChecker(int node, List<FaultPeriod> faults) {
         this.faults =
                 faults.stream().filter(fault -> fault.nodes().contains(node)).toList();
     }

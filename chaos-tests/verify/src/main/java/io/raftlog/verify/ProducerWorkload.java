@@ -15,36 +15,36 @@ import org.jspecify.annotations.Nullable;
  * A producer with a few sends in flight, each as a process of its own. After a send with an unknown outcome it waits
  * for the others and continues with a new client.
  *
- * <p>Confined to its thread, except for the answers, which arrive on the producer's.
+ * <p>Confined to its thread, except for the callbacks, which run on the producer's.
  */
-final class SendLane implements Client {
-    private static final int IN_FLIGHT = 4;
+final class ProducerWorkload implements WorkloadClient {
+    private static final int MAX_IN_FLIGHT = 4;
     private static final int KEYS = 40;
-    private static final int MOST_PADDING = 600;
+    private static final int MAX_PADDING = 600;
     /** Used by every other lane: shorter than the faults, so that some outcomes are unknown. */
-    private static final Duration IMPATIENT = Duration.ofSeconds(3);
+    private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(3);
 
-    private static final Duration PATIENT = Duration.ofMinutes(1);
+    private static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);
 
     private final int lane;
     private final ClientLibrary clients;
     private final WorkloadPlan plan;
     private final Journal journal;
-    private final Stop stop;
-    private final Random chance;
+    private final StopSignal stop;
+    private final Random random;
     private final BlockingQueue<Long> idle = new LinkedBlockingQueue<>();
-    private volatile boolean doubtful;
+    private volatile boolean outcomeUnknown;
     private long counter;
     private int producers;
 
-    SendLane(int lane, ClientLibrary clients, WorkloadPlan plan, Journal journal, Stop stop) {
+    ProducerWorkload(int lane, ClientLibrary clients, WorkloadPlan plan, Journal journal, StopSignal stop) {
         this.lane = lane;
         this.clients = clients;
         this.plan = plan;
         this.journal = journal;
         this.stop = stop;
-        this.chance = new Random(plan.seed() * 31 + lane);
-        for (int i = 0; i < IN_FLIGHT; i++) {
+        this.random = new Random(plan.seed() * 31 + lane);
+        for (int i = 0; i < MAX_IN_FLIGHT; i++) {
             idle.add(journal.newProcess());
         }
     }
@@ -55,12 +55,12 @@ final class SendLane implements Client {
     }
 
     @Override
-    public void life() throws InterruptedException {
-        doubtful = false;
+    public void run() throws InterruptedException {
+        outcomeUnknown = false;
         producers++;
-        try (RecordSender sender = clients.sender(lane % 2 == 0 ? PATIENT : IMPATIENT, IMPATIENT)) {
+        try (RecordSender sender = clients.sender(lane % 2 == 0 ? LONG_TIMEOUT : SHORT_TIMEOUT, SHORT_TIMEOUT)) {
             long program = 0;
-            while (!doubtful && !stop.requested()) {
+            while (!outcomeUnknown && !stop.requested()) {
                 Long process = idle.poll(100, TimeUnit.MILLISECONDS);
                 if (process != null) {
                     send(sender, process, program++);
@@ -73,40 +73,40 @@ final class SendLane implements Client {
     /** The delay with which all lanes together keep the rate. */
     private Duration pause() {
         double nanos = TimeUnit.SECONDS.toNanos(1) * plan.lanes() / plan.rate();
-        return Duration.ofNanos((long) (nanos * 2 * chance.nextDouble()));
+        return Duration.ofNanos((long) (nanos * 2 * random.nextDouble()));
     }
 
     private void send(RecordSender sender, long process, long program) {
-        var partition = new TopicPartition(plan.topic(), chance.nextInt(plan.partitions()));
+        var partition = new TopicPartition(plan.topic(), random.nextInt(plan.partitions()));
         var checked = new CheckedValue(
-                CheckedValue.value(lane, counter++), "k" + chance.nextInt(KEYS), chance.nextInt(MOST_PADDING));
-        EventPayload asked = Journal.asked(partition, checked.value());
+                CheckedValue.value(lane, counter++), "k" + random.nextInt(KEYS), random.nextInt(MAX_PADDING));
+        EventPayload request = Journal.sendRequest(partition, checked.value());
         Details details = Details.of("pid", (long) lane << 20 | producers).with("prog", program);
-        journal.recorder().invoke(process, "send", asked, details);
+        journal.recorder().invoke(process, "send", request, details);
         sender.send(partition, checked.keyBytes(), checked.encode())
                 .whenComplete((metadata, failure) ->
-                        answered(process, partition, checked.value(), details, metadata, failure));
+                        onCompletion(process, partition, checked.value(), details, metadata, failure));
     }
 
-    private void answered(
+    private void onCompletion(
             long process,
             TopicPartition partition,
             long value,
             Details details,
             @Nullable RecordMetadata metadata,
             @Nullable Throwable failure) {
-        boolean over = false;
+        boolean unknown = false;
         if (metadata != null) {
-            Details told = metadata.duplicate() ? details.with("retries", 1L) : details;
-            journal.recorder().ok(process, "send", Journal.sent(partition, metadata.offset(), value), told);
-            journal.tally().acknowledged(partition.partition(), metadata.duplicate());
+            Details completion = metadata.duplicate() ? details.with("retries", 1L) : details;
+            journal.recorder().ok(process, "send", Journal.sent(partition, metadata.offset(), value), completion);
+            journal.counters().acknowledged(partition.partition(), metadata.duplicate());
         } else if (failure != null) {
-            over = journal.failed(process, "send", Journal.asked(partition, value), details, failure);
-            if (over || Journal.isRetriable(failure)) {
-                journal.tally().unacknowledged();
+            unknown = journal.failed(process, "send", Journal.sendRequest(partition, value), details, failure);
+            if (unknown || Journal.isRetriable(failure)) {
+                journal.counters().unacknowledged();
             }
-            doubtful |= over;
+            outcomeUnknown |= unknown;
         }
-        idle.add(over ? journal.newProcess() : process);
+        idle.add(unknown ? journal.newProcess() : process);
     }
 }

@@ -10,20 +10,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Asks for the end of each partition repeatedly: it must never be before a record that was already acknowledged outside of a
- * transaction, nor go back.
+ * Queries the end offsets repeatedly. An end offset must never decrease, nor miss a record that was already
+ * acknowledged outside of a transaction.
  *
  * <p>Confined to its thread.
  */
-final class EndReader implements Client {
-    private static final Duration PAUSE = Duration.ofMillis(100);
+final class EndOffsetWorkload implements WorkloadClient {
+    private static final Duration QUERY_INTERVAL = Duration.ofMillis(100);
 
     private final ClientLibrary clients;
     private final WorkloadPlan plan;
     private final Journal journal;
-    private final Stop stop;
+    private final StopSignal stop;
 
-    EndReader(ClientLibrary clients, WorkloadPlan plan, Journal journal, Stop stop) {
+    EndOffsetWorkload(ClientLibrary clients, WorkloadPlan plan, Journal journal, StopSignal stop) {
         this.clients = clients;
         this.plan = plan;
         this.journal = journal;
@@ -36,13 +36,13 @@ final class EndReader implements Client {
     }
 
     @Override
-    public void life() throws InterruptedException {
+    public void run() throws InterruptedException {
         try (RecordReader reader = clients.reader()) {
             long process = journal.newProcess();
-            for (int i = 0; !stop.await(PAUSE); i++) {
-                // One partition per operation, because the answers for two would be from different moments.
+            for (int i = 0; !stop.await(QUERY_INTERVAL); i++) {
+                // One partition per operation, because the results for two would be from different moments.
                 var partition = new TopicPartition(plan.topic(), i % plan.partitions());
-                if (!ask(reader, process, List.of(partition))) {
+                if (!query(reader, process, List.of(partition))) {
                     return;
                 }
             }
@@ -50,16 +50,16 @@ final class EndReader implements Client {
     }
 
     /** Returns whether the process may continue. */
-    private boolean ask(RecordReader reader, long process, Collection<TopicPartition> partitions) {
-        EventPayload asked = Journal.unknownOffsets(partitions);
-        journal.recorder().invoke(process, "end", asked, Details.NONE);
+    private boolean query(RecordReader reader, long process, Collection<TopicPartition> partitions) {
+        EventPayload request = Journal.unknownOffsets(partitions);
+        journal.recorder().invoke(process, "end", request, Details.NONE);
         try {
             Map<TopicPartition, Long> ends = reader.endOffsets(partitions);
             journal.recorder().ok(process, "end", Journal.offsets(ends), Details.NONE);
-            journal.tally().succeeded(0);
+            journal.counters().succeeded(0);
             return true;
         } catch (RaftlogException e) {
-            return !journal.failed(process, "end", asked, Details.NONE, e);
+            return !journal.failed(process, "end", request, Details.NONE, e);
         }
     }
 }

@@ -16,23 +16,23 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link #run} is confined to one thread; the counts may be read from any.
  */
-final class Writer {
+final class DemoWriter {
     /** Low enough that writing pauses with the cluster, instead of filling a buffer. */
-    private static final int MOST_IN_FLIGHT = 5_000;
+    private static final int MAX_IN_FLIGHT = 5_000;
 
-    private static final int MOST_FAILURES = 10_000;
+    private static final int MAX_FAILURES = 10_000;
 
     private final RecordSource source;
     private final String topic;
     private final DemoHistory history;
     private final DemoAckGaps gaps = new DemoAckGaps();
-    private final Semaphore room = new Semaphore(MOST_IN_FLIGHT);
+    private final Semaphore inFlight = new Semaphore(MAX_IN_FLIGHT);
     private final AtomicLong acknowledged = new AtomicLong();
     private final AtomicLong duplicates = new AtomicLong();
     private final AtomicLong failed = new AtomicLong();
     private volatile @Nullable Throwable firstFailure;
 
-    Writer(RecordSource source, String topic, int partitions) {
+    DemoWriter(RecordSource source, String topic, int partitions) {
         this.source = source;
         this.topic = topic;
         this.history = new DemoHistory(topic, partitions);
@@ -44,10 +44,10 @@ final class Writer {
                         client.producer(Serdes.bytes(), Serdes.bytes()).build();
                 RecordSource.Reader records = source.open()) {
             for (DemoRecord next = records.next(); next != null; next = records.next()) {
-                if (failed.get() > MOST_FAILURES) {
-                    throw new IOException("more than " + MOST_FAILURES + " records failed", firstFailure);
+                if (failed.get() > MAX_FAILURES) {
+                    throw new IOException("more than " + MAX_FAILURES + " records failed", firstFailure);
                 }
-                room.acquire();
+                inFlight.acquire();
                 send(producer, next);
             }
             producer.flush();
@@ -58,10 +58,10 @@ final class Writer {
         ProducerRecord<byte[], byte[]> record =
                 ProducerRecord.of(topic, next.key(), next.value()).withHeaders(List.of(DemoHistory.header(next)));
         history.sending(next);
-        producer.send(record).whenComplete((metadata, failure) -> answered(next, metadata, failure));
+        producer.send(record).whenComplete((metadata, failure) -> onCompletion(next, metadata, failure));
     }
 
-    private void answered(DemoRecord record, @Nullable RecordMetadata metadata, @Nullable Throwable failure) {
+    private void onCompletion(DemoRecord record, @Nullable RecordMetadata metadata, @Nullable Throwable failure) {
         if (failure != null) {
             history.failed(record, failure);
             failed.incrementAndGet();
@@ -74,7 +74,7 @@ final class Writer {
                 duplicates.incrementAndGet();
             }
         }
-        room.release();
+        inFlight.release();
     }
 
     long acknowledged() {

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The output of commands if one node of a cluster is down. */
-@Slow("waits until a node has been missed")
-class UnwellClusterTest {
+@Slow("waits for the timeout of a health check")
+class UnhealthyClusterTest {
     @TempDir
     private static Path folder;
 
@@ -34,7 +34,7 @@ class UnwellClusterTest {
     }
 
     @Test
-    void nothingIsVerifiedAndItIsToldWhereToLook() {
+    void verifyRefusesTheClusterAndSuggestsAHealthCheck() {
         int exit = run.run("verify", "-b", cluster.bootstrapServers(), "--timeout", "15s", "--seed", "7");
 
         assertThat(exit).as(run.said()).isEqualTo(4);
@@ -45,7 +45,7 @@ class UnwellClusterTest {
     }
 
     @Test
-    void aNodeThatDoesNotAnswerIsListedAsSuch() {
+    void theNodeIsListedAsUnreachable() {
         assertThat(run.run("node", "list", "-b", cluster.bootstrapServers()))
                 .as(run.said())
                 .isZero();

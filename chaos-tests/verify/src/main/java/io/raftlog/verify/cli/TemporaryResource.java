@@ -11,61 +11,61 @@ import java.util.function.Consumer;
  *
  * <p>Thread-safe.
  */
-final class Temporary<T> {
+final class TemporaryResource<T> {
     /** Creates the resource. If this fails, it must clean up itself. */
-    interface Making<T> {
-        T make() throws IOException;
+    interface Factory<T> {
+        T create() throws IOException;
     }
 
     private final Consumer<T> removal;
-    private final Thread onInterrupt = new Thread(this::interrupted, "interrupted");
+    private final Thread shutdownHook = new Thread(this::interrupted, "interrupted");
     /** Empty before it is created and after it was removed. */
-    private Optional<T> made = Optional.empty();
+    private Optional<T> resource = Optional.empty();
 
     private boolean interrupted;
 
-    private Temporary(Consumer<T> removal) {
+    private TemporaryResource(Consumer<T> removal) {
         this.removal = removal;
     }
 
-    /** An interruption waits for the creation, so that should be fast. */
-    static <T> Temporary<T> made(Making<T> making, Consumer<T> removal) throws IOException {
-        Temporary<T> temporary = new Temporary<>(removal);
-        temporary.make(making);
+    /** An interruption waits for the creation, so the factory should be fast. */
+    static <T> TemporaryResource<T> of(Factory<T> factory, Consumer<T> removal) throws IOException {
+        TemporaryResource<T> temporary = new TemporaryResource<>(removal);
+        temporary.create(factory);
         return temporary;
     }
 
-    private void make(Making<T> making) throws IOException {
+    private void create(Factory<T> factory) throws IOException {
         try {
-            Runtime.getRuntime().addShutdownHook(onInterrupt);
+            Runtime.getRuntime().addShutdownHook(shutdownHook);
         } catch (IllegalStateException shuttingDown) {
-            awaitEndOfProcess();
+            awaitExit();
         }
         boolean done = false;
         try {
             synchronized (this) {
                 if (!interrupted) {
-                    made = Optional.of(making.make());
+                    resource = Optional.of(factory.create());
                 }
                 done = true;
             }
         } finally {
             if (!done) {
-                forget();
+                removeShutdownHook();
             }
         }
     }
 
     /** Throws after the resource was removed. */
     T get() {
-        Optional<T> it;
+        Optional<T> current;
         synchronized (this) {
-            it = made;
+            current = resource;
         }
-        if (it.isEmpty()) {
-            awaitEndIfInterrupted();
+        if (current.isEmpty()) {
+            awaitExitIfInterrupted();
         }
-        return it.orElseThrow();
+        return current.orElseThrow();
     }
 
     /** Removes the resource. */
@@ -74,44 +74,44 @@ final class Temporary<T> {
     }
 
     /** Runs a last action instead of removing the resource; an interruption waits for it. */
-    void finish(Consumer<T> last) {
+    void finish(Consumer<T> action) {
         try {
             synchronized (this) {
-                Optional<T> it = made;
-                made = Optional.empty();
-                it.ifPresent(last);
+                Optional<T> current = resource;
+                resource = Optional.empty();
+                current.ifPresent(action);
             }
         } finally {
-            forget();
+            removeShutdownHook();
         }
     }
 
     private synchronized void interrupted() {
         interrupted = true;
-        made.ifPresent(removal);
-        made = Optional.empty();
+        resource.ifPresent(removal);
+        resource = Optional.empty();
     }
 
-    private void awaitEndIfInterrupted() {
+    private void awaitExitIfInterrupted() {
         boolean ending;
         synchronized (this) {
             ending = interrupted;
         }
         if (ending) {
-            awaitEndOfProcess();
+            awaitExit();
         }
     }
 
-    private void forget() {
+    private void removeShutdownHook() {
         try {
-            Runtime.getRuntime().removeShutdownHook(onInterrupt);
+            Runtime.getRuntime().removeShutdownHook(shutdownHook);
         } catch (IllegalStateException shuttingDown) {
-            awaitEndOfProcess();
+            awaitExit();
         }
     }
 
     /** The process is being interrupted: further output would be about a resource that is gone. */
-    private static void awaitEndOfProcess() {
+    private static void awaitExit() {
         try {
             new CountDownLatch(1).await();
         } catch (InterruptedException e) {

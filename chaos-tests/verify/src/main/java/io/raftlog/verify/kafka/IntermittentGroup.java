@@ -14,15 +14,16 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * A consumer group that has a member only now and then. The member resumes from the committed offsets, whose leader
- * epochs Kafka's client validates first, and commits its positions as applications do: also those that it has jumped to.
+ * A consumer group that has a member only intermittently. The member resumes from the committed offsets, whose leader
+ * epochs Kafka's client validates first, and commits its positions as applications do: including those after an offset
+ * reset.
  *
  * <p>Confined to one thread.
  */
-final class RestingGroup {
+final class IntermittentGroup {
     static final String READ = "read";
 
-    /** The first record after a rest had another leader epoch than the last one before it. */
+    /** Counts pauses after which the first record had a different leader epoch than the last one before it. */
     static final String NEW_LEADER = "resumed under a new leader";
 
     /** @param committed the positions of the member when it left, by partition */
@@ -35,7 +36,7 @@ final class RestingGroup {
     private final Map<io.raftlog.model.TopicPartition, Integer> leaderEpochs = new HashMap<>();
 
     /** @param reset its {@code auto.offset.reset} */
-    RestingGroup(TopicWorkload workload, RecordedTopic topic, String reset) {
+    IntermittentGroup(TopicWorkload workload, RecordedTopic topic, String reset) {
         this.workload = workload;
         this.topic = topic;
         this.reset = reset;

@@ -4,11 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Runs several clean-up steps, of which some may fail. */
-public final class Undoing {
-    private Undoing() {}
+public final class CleanupSteps {
+    private CleanupSteps() {}
 
     /** Runs all steps, even after a failure; then throws the first failure. */
-    public static void all(List<Runnable> steps) {
+    public static void runAll(List<Runnable> steps) {
         List<RuntimeException> failures = new ArrayList<>();
         for (Runnable step : steps) {
             try {

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Thread-safe.
  */
-public final class Stop {
+public final class StopSignal {
     private final CountDownLatch latch = new CountDownLatch(1);
 
     void request() {
@@ -21,7 +21,7 @@ public final class Stop {
     }
 
     /** Waits at most this long; returns whether it is time to stop. */
-    public boolean await(Duration atMost) throws InterruptedException {
-        return latch.await(atMost.toNanos(), TimeUnit.NANOSECONDS);
+    public boolean await(Duration timeout) throws InterruptedException {
+        return latch.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 }

@@ -10,16 +10,15 @@ import java.util.List;
 import java.util.Set;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Assume;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-class ScheduleProperties {
+class FaultScheduleProperties {
     private static final List<Integer> NODES = List.of(1, 2, 3);
 
     @Property
-    void oneSeedIsOneSchedule(@ForAll("possible") Set<FaultKind> kinds, @ForAll long seed) {
+    void theSameSeedGivesTheSameSchedule(@ForAll("possible") Set<FaultKind> kinds, @ForAll long seed) {
         assertThat(first(50, kinds, seed)).isEqualTo(first(50, kinds, seed));
     }
 
@@ -35,8 +34,7 @@ class ScheduleProperties {
     }
 
     @Property
-    void everyPlannedFaultCanBeMadeAndBreaksOneNodeOfThree(
-            @ForAll("possible") Set<FaultKind> kinds, @ForAll long seed) {
+    void everyPlannedFaultBreaksOneNodeOfThree(@ForAll("possible") Set<FaultKind> kinds, @ForAll long seed) {
         for (PlannedFault planned : first(20, kinds, seed)) {
             Fault fault = fault(planned);
 
@@ -48,11 +46,11 @@ class ScheduleProperties {
     }
 
     @Property
-    void whatOverlapsIsOfAKindAskedForAndBreaksTheSameNode(
+    void anOverlappingFaultIsOfASelectedKindAndHitsTheSameNode(
             @ForAll("possible") Set<FaultKind> kinds, @ForAll long seed) {
         for (PlannedFault planned : first(50, kinds, seed)) {
             planned.overlap().ifPresent(second -> {
-                Fault fault = Faults.of(second.kind(), second.seed(), 2, NODES);
+                Fault fault = FaultFactory.of(second.kind(), second.seed(), 2, NODES);
 
                 assertThat(kinds).contains(second.kind());
                 assertThat(second.kind()).isNotEqualTo(planned.kind());
@@ -74,10 +72,9 @@ class ScheduleProperties {
                 .doesNotContain(FaultKind.RESTART);
     }
 
-    /** To be ready it must hear a majority. */
+    /** A node becomes ready only when it reaches a majority. */
     @Property
-    void aNodeThatIsDownIsStartedOnlyWhenItsLinksAreWhole(
-            @ForAll FaultKind first, @ForAll FaultKind second, @ForAll boolean outlasts) {
+    void aStoppedNodeIsStartedOnlyAfterItsLinksAreHealed(@ForAll FaultKind first, @ForAll boolean outlasts) {
         Set<FaultKind> severed = Set.of(FaultKind.CUT, FaultKind.ONE_WAY, FaultKind.FLAP, FaultKind.UNPLUG);
         Set<FaultKind> connected = Set.of(
                 FaultKind.PAUSE,
@@ -86,20 +83,21 @@ class ScheduleProperties {
                 FaultKind.HALF_CLOSE,
                 FaultKind.SLOW_DISK,
                 FaultKind.MOVE);
-        Assume.that(Overlap.possibleWith(first).contains(second));
-        var overlap = new Overlap(second, Duration.ZERO, Duration.ZERO, outlasts, 1);
+        for (FaultKind second : Overlap.possibleWith(first)) {
+            var overlap = new Overlap(second, Duration.ZERO, Duration.ZERO, outlasts, 1);
 
-        if (severed.contains(first) && !connected.contains(second)) {
-            assertThat(overlap.endsLast(first)).isTrue();
-        } else if (severed.contains(second) && !connected.contains(first)) {
-            assertThat(overlap.endsLast(first)).isFalse();
-        } else {
-            assertThat(overlap.endsLast(first)).isEqualTo(outlasts);
+            if (severed.contains(first) && !connected.contains(second)) {
+                assertThat(overlap.endsLast(first)).isTrue();
+            } else if (severed.contains(second) && !connected.contains(first)) {
+                assertThat(overlap.endsLast(first)).isFalse();
+            } else {
+                assertThat(overlap.endsLast(first)).isEqualTo(outlasts);
+            }
         }
     }
 
     private static Fault fault(PlannedFault planned) {
-        return Faults.of(planned.kind(), planned.seed(), 2, NODES);
+        return FaultFactory.of(planned.kind(), planned.seed(), 2, NODES);
     }
 
     @Provide
@@ -108,7 +106,7 @@ class ScheduleProperties {
     }
 
     private static List<PlannedFault> first(int count, Set<FaultKind> kinds, long seed) {
-        var schedule = new Schedule(kinds, seed);
+        var schedule = new FaultSchedule(kinds, seed);
         List<PlannedFault> planned = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             planned.add(schedule.next());

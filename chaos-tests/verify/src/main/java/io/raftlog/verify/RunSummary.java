@@ -3,7 +3,7 @@ package io.raftlog.verify;
 import io.raftlog.tools.cli.output.Json;
 import io.raftlog.tools.cluster.LocalCluster.NodeReport;
 import io.raftlog.verify.VerifyResult.Counts;
-import io.raftlog.verify.VerifyResult.FaultDone;
+import io.raftlog.verify.VerifyResult.FaultResult;
 import io.raftlog.verify.VerifyResult.Replicas;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -16,15 +16,15 @@ import java.util.stream.Collectors;
 /**
  * Combines the checker's verdict on the history with the problems of the run itself.
  *
- * @param finallyRead the number of records in the final read of each topic
+ * @param finalReadCounts the number of records in the final read of each topic
  * @param problems found during the run
  */
-record Conclusion(
+record RunSummary(
         VerifyPlan plan,
         long beganNanos,
-        WorkloadCounters tally,
+        WorkloadCounters counters,
         List<InjectedFault> faults,
-        Map<String, Long> finallyRead,
+        Map<String, Long> finalReadCounts,
         ReplicaComparison replicas,
         List<String> problems) {
     /** Runs the checker and writes the report. */
@@ -33,67 +33,67 @@ record Conclusion(
         report.writeConfig(config);
         VerifyResult result = result(report, CheckerResult.of(report.history(), config));
         report.writeVerdict(Json.indented(result));
-        report.writeTimeline(new Timeline(beganNanos, faults, tally.pace().seconds()).svg());
+        report.writeTimeline(new Timeline(beganNanos, faults, counters.ackRate().seconds()).svg());
         report.writeRepro(plan.repro().lines(plan.skipped()));
         report.copyLogs(nodes);
         return result;
     }
 
-    private VerifyResult result(ReportFolder report, CheckerResult judgement) {
+    private VerifyResult result(ReportFolder report, CheckerResult checked) {
         // If all requested faults were skipped, nothing was tested.
         boolean faultsWanted = plan.faults().isPresent() || !plan.skipped().isEmpty();
-        List<String> vacuous = new ArrayList<>(
-                InsufficientCoverage.reasons(tally.acknowledgedAfterRampUp(), faultsWanted, faults, finallyRead));
+        List<String> vacuous = new ArrayList<>(InsufficientCoverage.reasons(
+                counters.acknowledgedAfterRampUp(), faultsWanted, faults, finalReadCounts));
         Map<String, Map<String, Long>> workloads = new LinkedHashMap<>();
-        tally.activities().forEach((name, activity) -> {
+        counters.activities().forEach((name, activity) -> {
             workloads.put(name, activity.counts());
             activity.shortfalls(plan.duration()).forEach(shortfall -> vacuous.add(name + ": " + shortfall));
         });
         Map<String, Long> byKind = faults.stream()
                 .collect(Collectors.groupingBy(InjectedFault::kind, TreeMap::new, Collectors.counting()));
         return new VerifyResult(
-                verdict(judgement, vacuous),
+                verdict(checked, vacuous),
                 plan.workload().seed(),
                 seconds(System.nanoTime()),
                 new Counts(
-                        tally.acknowledged(),
-                        tally.retriedSends(),
-                        tally.successes(),
-                        tally.refusals(),
-                        tally.unknowns(),
-                        tally.recordsRead()
-                                + finallyRead.values().stream()
+                        counters.acknowledged(),
+                        counters.retriedSends(),
+                        counters.successes(),
+                        counters.refusals(),
+                        counters.unknowns(),
+                        counters.recordsRead()
+                                + finalReadCounts.values().stream()
                                         .mapToLong(Long::longValue)
                                         .sum()),
                 workloads,
-                tally.pace().longestGap().toNanos() / 1e6,
+                counters.ackRate().longestGap().toNanos() / 1e6,
                 byKind,
-                faults.stream().map(this::done).toList(),
+                faults.stream().map(this::faultResult).toList(),
                 plan.skipped(),
                 new Replicas(
                         replicas.partitions(),
                         replicas.bytes(),
                         replicas.differences().size()),
-                judgement.anomalies(),
-                judgement.examples(),
+                checked.anomalies(),
+                checked.examples(),
                 problems,
                 vacuous,
                 report.root().toString());
     }
 
     /** Anomalies outweigh a lack of coverage. */
-    private String verdict(CheckerResult judgement, List<String> vacuous) {
-        if (judgement.verdict().equals("invalid") || !problems.isEmpty()) {
+    private String verdict(CheckerResult checked, List<String> vacuous) {
+        if (checked.verdict().equals("invalid") || !problems.isEmpty()) {
             return "invalid";
         }
-        return vacuous.isEmpty() ? judgement.verdict() : "vacuous";
+        return vacuous.isEmpty() ? checked.verdict() : "vacuous";
     }
 
-    private FaultDone done(InjectedFault fault) {
-        return new FaultDone(
+    private FaultResult faultResult(InjectedFault fault) {
+        return new FaultResult(
                 fault.kind(),
                 fault.fault(),
-                fault.bit(),
+                fault.effective(),
                 seconds(fault.beganNanos()),
                 seconds(fault.healedNanos()) - seconds(fault.beganNanos()),
                 seconds(fault.recoveredNanos()) - seconds(fault.healedNanos()),

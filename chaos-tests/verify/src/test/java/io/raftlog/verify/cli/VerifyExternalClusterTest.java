@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code raftlog verify -b} runs only the clients, because it must not break the given cluster. */
 @Slow("verifies a cluster for ten seconds")
-class VerifyGivenClusterTest {
+class VerifyExternalClusterTest {
     private static final int FIRST_PORT = 22_021;
 
     @TempDir
@@ -40,7 +40,7 @@ class VerifyGivenClusterTest {
     }
 
     @Test
-    void whatClientsSeeIsJudgedAndNothingOfThemIsLeft() throws Exception {
+    void theHistoryIsCheckedAndTopicsAndGroupsAreDeleted() throws Exception {
         LocalCluster.NodeReport before = cluster.node(1);
 
         int exit = verify("--duration", "10s", "--seed", "7", "--report", "report");
@@ -49,9 +49,9 @@ class VerifyGivenClusterTest {
         assertThat(run.printed())
                 .startsWith("valid   ")
                 .contains("  faults    none\n")
-                .contains("  replicas  not compared: not a cluster of this command\n");
+                .contains("  replicas  not compared: the cluster was not started by this command\n");
         assertThat(run.said().lines().map(line -> line.substring(8)))
-                .containsExactly("reading everything", "judging the history");
+                .containsExactly("reading all topics", "checking the history");
         assertThat(folder.resolve("report"))
                 .isDirectoryContaining("glob:**/history.jsonl")
                 .isDirectoryContaining("glob:**/timeline.svg");
@@ -68,14 +68,14 @@ class VerifyGivenClusterTest {
     }
 
     @Test
-    void faultsAreRefusedBeforeAnythingIsDone() {
+    void theFaultsOptionIsRefused() {
         assertThat(verify("--faults", "kill")).isEqualTo(2);
 
         assertThat(run.said()).contains("--faults are for a cluster of its own");
     }
 
     @Test
-    void soIsANumberOfNodes() {
+    void theNodesOptionIsRefused() {
         assertThat(verify("--nodes", "3")).isEqualTo(2);
 
         assertThat(run.said()).contains("--nodes is for a cluster of its own");

@@ -1,7 +1,7 @@
 package io.raftlog.verify.kafka;
 
 import io.raftlog.verify.Journal;
-import io.raftlog.verify.Stop;
+import io.raftlog.verify.StopSignal;
 import io.raftlog.verify.WorkloadPlan;
 import java.time.Duration;
 import java.util.HashMap;
@@ -10,11 +10,11 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
- * A quiet topic whose records are deleted while its groups rest, so that their committed offsets and leader epochs point
- * to records that are gone. One group has Kafka's default reset policy, {@code latest}, and reads in every round. The
- * other has {@code earliest} and misses some rounds, so the log start passes its offsets.
+ * A quiet topic whose records are deleted while its groups have no members, so that their committed offsets and leader
+ * epochs point to records that are gone. One group has Kafka's default reset policy, {@code latest}, and reads in every
+ * round. The other has {@code earliest} and misses some rounds, so the log start passes its offsets.
  */
-final class RestingWorkload extends TopicWorkload {
+final class DeletionWorkload extends TopicWorkload {
     /** What deletes the records. */
     enum Deletion {
         TRIM,
@@ -24,7 +24,7 @@ final class RestingWorkload extends TopicWorkload {
     private static final String DELETED = "deleted";
     private static final int PARTITIONS = 3;
     private static final Duration RETENTION = Duration.ofSeconds(6);
-    private static final Duration MAX_REST = Duration.ofSeconds(10);
+    private static final Duration MAX_PAUSE = Duration.ofSeconds(10);
 
     /** Kafka checks retention every five minutes by default, and a restart resets that interval. */
     private static final Duration EXPIRY_PERIOD = Duration.ofMinutes(12);
@@ -32,25 +32,25 @@ final class RestingWorkload extends TopicWorkload {
     private final Deletion deletion;
     private final RecordedTopic topic;
     private final TopicWriter writer;
-    private final RestingGroup latest;
-    private final RestingGroup earliest;
+    private final IntermittentGroup latest;
+    private final IntermittentGroup earliest;
 
     private boolean hasOffsets;
     private long deleted;
 
-    RestingWorkload(Deletion deletion, KafkaLibrary library, WorkloadPlan plan, Journal journal, Stop stop) {
+    DeletionWorkload(Deletion deletion, KafkaLibrary library, WorkloadPlan plan, Journal journal, StopSignal stop) {
         super(deletion == Deletion.TRIM ? "trimmed" : "expiring", library, plan, journal, stop);
         this.deletion = deletion;
         this.topic = topic("", PARTITIONS);
         this.writer = new TopicWriter(this, topic);
-        this.latest = new RestingGroup(this, topic, "latest");
-        this.earliest = new RestingGroup(this, topic, "earliest");
+        this.latest = new IntermittentGroup(this, topic, "latest");
+        this.earliest = new IntermittentGroup(this, topic, "earliest");
         if (deletion == Deletion.TRIM) {
             activity.require(DELETED);
         } else {
             activity.requireEvery(EXPIRY_PERIOD, DELETED);
         }
-        activity.add(RestingGroup.NEW_LEADER, 0);
+        activity.add(IntermittentGroup.NEW_LEADER, 0);
     }
 
     @Override
@@ -59,7 +59,7 @@ final class RestingWorkload extends TopicWorkload {
         if (deletion == Deletion.RETENTION) {
             stop.await(RETENTION);
         }
-        rest(MAX_REST);
+        pause(MAX_PAUSE);
     }
 
     @Override
@@ -85,7 +85,7 @@ final class RestingWorkload extends TopicWorkload {
             hasOffsets = true;
         }
         writer.writeSome();
-        RestingGroup.Resumed resumed = latest.resume();
+        IntermittentGroup.Resumed resumed = latest.resume();
         countDeleted(resumed.logStarts());
         if (bothGroups) {
             earliest.resume();

@@ -30,89 +30,89 @@ import java.util.function.Predicate;
  *
  * @param upgradeFrom the distribution that the nodes run first, if an upgrade is tested
  * @param config settings of all nodes
- * @param said called with the location of files that remain
+ * @param notices called with the location of files that remain
  */
-record OwnTestbed(
+record TestbedFactory(
         int nodes,
         Set<FaultKind> kinds,
         Optional<Path> upgradeFrom,
         Map<String, String> config,
         long seed,
-        Consumer<String> said) {
+        Consumer<String> notices) {
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
     /** Returns when the nodes are ready. If they do not become ready, they are stopped. */
-    Temporary<Testbed> started() throws IOException {
-        return AnyPorts.start(this::startedFrom);
+    TemporaryResource<Testbed> start() throws IOException {
+        return AnyPorts.start(this::start);
     }
 
-    private Temporary<Testbed> startedFrom(int firstPort) throws IOException {
-        Temporary<Testbed> testbed = Temporary.made(() -> laid(firstPort), OwnTestbed::remove);
+    private TemporaryResource<Testbed> start(int firstPort) throws IOException {
+        TemporaryResource<Testbed> testbed = TemporaryResource.of(() -> create(firstPort), TestbedFactory::remove);
         try {
             testbed.get().cluster().start(START_TIMEOUT, ready -> {});
             return testbed;
         } catch (RuntimeException e) {
-            boolean aboutPorts = e instanceof LocalClusterException local && local.isAboutPorts();
+            boolean portConflict = e instanceof LocalClusterException local && local.isAboutPorts();
             // A retry on other ports needs no files; after other failures they are kept for inspection.
-            testbed.finish(aboutPorts ? OwnTestbed::remove : this::keep);
+            testbed.finish(portConflict ? TestbedFactory::remove : this::keep);
             throw e;
         }
     }
 
     /** Cleans up if a part of it cannot be created. */
-    private Testbed laid(int firstPort) throws IOException {
-        Deque<Closeable> laid = new ArrayDeque<>();
+    private Testbed create(int firstPort) throws IOException {
+        Deque<Closeable> created = new ArrayDeque<>();
         try {
-            Path place = Files.createTempDirectory("raftlog-verify-");
-            laid.push(() -> Files.deleteIfExists(place));
-            NodeCables cables = canAny(FaultKind::needsCables) ? NodeCables.laidTo(nodes) : NodeCables.NONE;
-            laid.push(cables::close);
+            Path directory = Files.createTempDirectory("raftlog-verify-");
+            created.push(() -> Files.deleteIfExists(directory));
+            NodeCables cables = anyAvailableFault(FaultKind::needsCables) ? NodeCables.create(nodes) : NodeCables.NONE;
+            created.push(cables::close);
             LocalCluster cluster = LocalCluster.create(
-                    place.resolve("cluster"),
+                    directory.resolve("cluster"),
                     LocalCluster.Layout.DEFAULT
                             .withNodes(nodes)
                             .withFirstPort(firstPort)
                             .withConfig(nodeConfig())
                             .withPlaces(cables.places()));
-            laid.push(cluster::destroy);
-            Testbed testbed = canAny(FaultKind::needsDisks)
-                    ? Testbed.withDisks(cluster, seed, place.resolve("disks"), cables)
+            created.push(cluster::destroy);
+            Testbed testbed = anyAvailableFault(FaultKind::needsDisks)
+                    ? Testbed.withDisks(cluster, seed, directory.resolve("disks"), cables)
                     : Testbed.withCables(cluster, seed, cables);
             // This also destroys the cluster.
-            laid.pop();
-            laid.push(testbed::destroy);
+            created.pop();
+            created.push(testbed::destroy);
             upgradeFrom.ifPresent(old -> {
                 cluster.nodes().forEach(node -> cluster.run(node.id(), upgradeFrom));
-                testbed.swapWith(old);
+                testbed.setOtherVersion(old);
             });
-            if (canAny(FaultKind::needsClocks)) {
-                testbed.fitClocks();
+            if (anyAvailableFault(FaultKind::needsClocks)) {
+                testbed.installClocks();
             }
             return testbed;
         } catch (IOException | RuntimeException e) {
-            laid.forEach(each -> close(each, e));
+            created.forEach(each -> close(each, e));
             throw e;
         }
     }
 
-    private static void close(Closeable laid, Exception after) {
+    private static void close(Closeable created, Exception after) {
         try {
-            laid.close();
+            created.close();
         } catch (IOException | RuntimeException e) {
             after.addSuppressed(e);
         }
     }
 
-    private boolean canAny(Predicate<FaultKind> needing) {
+    private boolean anyAvailableFault(Predicate<FaultKind> needs) {
         return kinds.stream()
-                .anyMatch(kind -> needing.test(kind) && kind.unavailable().isEmpty());
+                .anyMatch(kind -> needs.test(kind) && kind.unavailable().isEmpty());
     }
 
     /** Deletes all files. */
     private static void remove(Testbed testbed) {
         testbed.destroy();
         try {
-            Files.deleteIfExists(place(testbed));
+            Files.deleteIfExists(directory(testbed));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -123,11 +123,11 @@ record OwnTestbed(
         try (testbed) {
             testbed.cluster().stop();
         }
-        said.accept("data and logs of the nodes are kept in " + place(testbed));
+        notices.accept("data and logs of the nodes are kept in " + directory(testbed));
     }
 
     /** The directory that contains everything. */
-    private static Path place(Testbed testbed) {
+    private static Path directory(Testbed testbed) {
         Path parent = testbed.cluster().root().getParent();
         if (parent == null) {
             throw new IllegalArgumentException(
@@ -136,12 +136,12 @@ record OwnTestbed(
         return parent;
     }
 
-    /** With Kafka's session of 45 seconds, no member of its consumer protocol would expire during a fault. */
+    /**
+     * Shortens the session timeout: with Kafka's 45 seconds, no member of its consumer protocol would expire during a
+     * fault.
+     */
     private Map<String, String> nodeConfig() {
-        // An earlier version may not know these settings.
-        if (upgradeFrom.isPresent() || config.keySet().stream().anyMatch(key -> key.startsWith("group.consumer."))) {
-            return config;
-        }
+
         Map<String, String> all = new HashMap<>(config);
         for (String prefix : List.of("group.consumer.", "group.consumer.min.")) {
             all.put(prefix + "session.timeout.ms", "10000");

@@ -18,13 +18,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Records as nodes wrote them in runs with all faults, and what is made of them. */
-class NodeLogJudgeTest {
+/** Classifies log records that nodes wrote in runs with all faults. */
+class NodeLogCheckerTest {
     private static final int NODE = 2;
     private static final Instant FAULT = Instant.parse("2026-11-21T03:41:30Z");
     private static final Instant RECOVERED = Instant.parse("2026-11-21T03:41:45Z");
 
-    /** Each explanation, and a record that there is it for. */
+    /** An example record for each explanation. */
     private static final Map<Explanation, String> EXPLAINED = Map.ofEntries(
             entry(Explanation.DISK_FAILED, """
             2026-11-21T03:41:36.394Z ERROR [raftlog-halt] i.r.broker.halt.NotedHalt: this node stops: flush up to entry 1287 failed
@@ -85,12 +85,12 @@ class NodeLogJudgeTest {
             CoordinatorWriteEvent(name=Timeout(key=join-verify)) timed out after 5000ms. Ignoring it.\s
             org.apache.kafka.common.errors.TimeoutException: CoordinatorWriteEvent(name=Timeout(key=join-verify)) timed out after 5000ms
             """),
-            entry(Explanation.STOP_TOLD_AGAIN, """
+            entry(Explanation.PREVIOUS_HALT_LOGGED, """
             2026-11-21T03:51:21.716Z WARN  [main] i.r.broker.storage.HaltHistory: before this start, node 3 stopped itself at \
             2026-11-21T03:41:38.801793323Z: writing the Raft log failed: org.apache.ratis.server.raftlog.RaftLogIOException: Log \
             already failed at index 380 for task StartLogSegment:380; caused by java.io.IOException: No space left on device
             """),
-            entry(Explanation.STOP_PRINTED_AGAIN, """
+            entry(Explanation.PREVIOUS_HALT_PRINTED, """
             node 3 of local-b8cc5b20  pid 7992  127.0.0.1:22803  ready in 3.1 s  data /n/data
               before: node 3 stopped itself at 2026-11-21T03:41:38.801793323Z: writing the Raft log failed: \
             org.apache.ratis.server.raftlog.RaftLogIOException: Log already failed at index 380 for task StartLogSegment:380; \
@@ -115,20 +115,20 @@ class NodeLogJudgeTest {
             org.apache.kafka.common.errors.InvalidTxnStateException: The producer attempted a transactional operation in an \
             invalid state.
             """),
-            entry(Explanation.TERM_WENT_ON_UNDER_AN_APPENDER, """
+            entry(Explanation.APPENDER_SAW_A_HIGHER_TERM, """
             2026-11-21T04:15:40.530Z WARN  [n1@group-9D7B00000003->n2-PipelinedLogAppender-LogAppenderDaemon] \
             o.a.r.s.l.LogAppenderDaemon: n1@group-9D7B00000003->n2-PipelinedLogAppender-LogAppenderDaemon failed
             java.lang.IllegalStateException: currentTerm: expected == 112 but computed == 113
             	at org.apache.ratis.util.Preconditions.assertTrue(Preconditions.java:77)
             """),
-            entry(Explanation.APPENDER_ENDED_AS_IT_READ, """
+            entry(Explanation.APPENDER_INTERRUPTED, """
             2026-11-21T13:29:50.387Z ERROR [n3@group-995D00000003->n1-PipelinedLogAppender-LogAppenderDaemon] \
             o.a.r.server.raftlog.RaftLog: n3@group-995D00000003-SegmentedRaftLog: Failed readStateMachineData for (t:68, i:44925), \
             STATEMACHINELOGENTRY, StateMachineLogEntryProto:99@client-496C822078CA
             java.lang.InterruptedException
             	at java.base/java.util.concurrent.CompletableFuture.reportGet(CompletableFuture.java:386)
             """),
-            entry(Explanation.COORDINATOR_CLOSED_AT_WORK, """
+            entry(Explanation.COORDINATOR_CLOSED_WITH_PENDING_EVENTS, """
             2026-11-21T13:42:35.393Z ERROR [raftlog-groups-0] o.a.k.c.c.r.CoordinatorRuntime: consumer groups: Execution of \
             HighWatermarkUpdate failed due to EventProcessor is closed..
             java.util.concurrent.RejectedExecutionException: EventProcessor is closed.
@@ -145,15 +145,15 @@ class NodeLogJudgeTest {
 
     @ParameterizedTest
     @EnumSource
-    void whatAFaultDoesIsExplainedByIt(Explanation explanation) {
+    void everyExplanationMatchesItsExample(Explanation explanation) {
         LogRecord record = only(example(explanation));
 
-        assertThat(judge(FaultKind.values()).explanation(record)).contains(explanation);
-        assertThat(judge(FaultKind.values()).isUnexplained(record)).isFalse();
+        assertThat(checker(FaultKind.values()).explanation(record)).contains(explanation);
+        assertThat(checker(FaultKind.values()).isUnexplained(record)).isFalse();
     }
 
     @Test
-    void aCoordinatorIsClosedAlsoWithABatchThatWasNotWritten() {
+    void aCoordinatorMayCloseWithAnUnflushedBatch() {
         LogRecord record = only("""
             2026-11-22T12:16:46.978Z ERROR [raftlog-groups-0] o.a.k.c.c.r.CoordinatorRuntime: consumer groups: Execution of \
             FlushBatch failed due to EventProcessor is closed..
@@ -161,42 +161,43 @@ class NodeLogJudgeTest {
             	at org.apache.kafka.coordinator.common.runtime.MultiThreadedEventProcessor$EventProcessorThread.drainEvents(MultiThreadedEventProcessor.java:165)
             """);
 
-        assertThat(judge().explanation(record)).contains(Explanation.COORDINATOR_CLOSED_AT_WORK);
+        assertThat(checker().explanation(record)).contains(Explanation.COORDINATOR_CLOSED_WITH_PENDING_EVENTS);
     }
 
     @Test
-    void aCoordinatorIsClosedAlsoWithNewsOfTopicsBeforeIt() {
+    void aCoordinatorMayCloseWithAPendingMetadataUpdate() {
         LogRecord record = only("""
             2026-12-18T23:49:57.685Z ERROR [raftlog-groups-0] o.a.k.c.c.r.CoordinatorRuntime: consumer groups: Execution of \
             UpdateImage(tp=consumer-groups-0, version=3) failed due to EventProcessor is closed..
             java.util.concurrent.RejectedExecutionException: EventProcessor is closed.
             """);
 
-        assertThat(judge().explanation(record)).contains(Explanation.COORDINATOR_CLOSED_AT_WORK);
+        assertThat(checker().explanation(record)).contains(Explanation.COORDINATOR_CLOSED_WITH_PENDING_EVENTS);
     }
 
     @Test
-    void damageIsExplainedAlsoWhereItWasFoundForAMemberThatLags() {
+    void damageFoundWhileReadingForAFollowerIsExplained() {
         LogRecord record = only("""
             2026-11-21T03:41:40.672Z ERROR [replica-scrub] i.r.b.storage.ReplicaScrubber: the replica of verify/1 on this \
             node is damaged: the batch at offset 1400 of /n/data/partitions/224b does not match its Raft entry
             """);
 
-        assertThat(judge(FaultKind.BIT_ROT).explanation(record)).contains(Explanation.DAMAGE_FOUND_BY_READING);
-        assertThat(judge().explanation(record)).isEmpty();
+        assertThat(checker(FaultKind.BIT_ROT).explanation(record)).contains(Explanation.DAMAGE_FOUND_BY_READING);
+        assertThat(checker().explanation(record)).isEmpty();
     }
 
     /** A log file that lost its end, and with it entries that are in the checkpoint. */
     @Test
-    void damageIsExplainedAlsoWhereACheckpointHasWhatWasDamaged() {
+    void damageBelowTheCheckpointIsExplained() {
         LogRecord record = only("""
             2026-11-21T03:41:40.672Z ERROR [main] i.raftlog.raft.gate.StartGate: Raft group 224bf13e-81d2-498c-9e64-c1d200000003 \
             is quarantined: in /n/data/raft/224bf13e-81d2-498c-9e64-c1d200000003/current, log_inprogress_1433 at byte 23978: an \
             entry of 91 bytes reaches beyond the file's end; the checkpoint includes that place
             """);
 
-        assertThat(judge(FaultKind.TRUNCATE).explanation(record)).contains(Explanation.DAMAGE_FOUND_AT_START);
-        assertThat(judge(FaultKind.KILL, FaultKind.POWER).isUnexplained(record)).isTrue();
+        assertThat(checker(FaultKind.TRUNCATE).explanation(record)).contains(Explanation.DAMAGE_FOUND_AT_START);
+        assertThat(checker(FaultKind.KILL, FaultKind.POWER).isUnexplained(record))
+                .isTrue();
     }
 
     static Stream<Explanation> byAFault() {
@@ -213,16 +214,16 @@ class NodeLogJudgeTest {
 
     @ParameterizedTest
     @MethodSource("byAFault")
-    void theSameWithoutItsFaultIsADefect(Explanation explanation) {
+    void aRecordWithoutItsFaultIsADefect(Explanation explanation) {
         LogRecord record = only(example(explanation));
 
-        assertThat(judge().isUnexplained(record)).as("nothing was done").isTrue();
-        assertThat(judge(FaultKind.KILL, FaultKind.POWER, FaultKind.PAUSE, FaultKind.SLOW_DISK)
+        assertThat(checker().isUnexplained(record)).as("no fault was injected").isTrue();
+        assertThat(checker(FaultKind.KILL, FaultKind.POWER, FaultKind.PAUSE, FaultKind.SLOW_DISK)
                         .isUnexplained(record))
-                .as("what was done damages nothing")
+                .as("the injected faults damage no file")
                 .isTrue();
-        assertThat(new NodeLogJudge(NODE, allOn(NODE + 1)).isUnexplained(record))
-                .as("it was done to another node")
+        assertThat(new NodeLogChecker(NODE, allOn(NODE + 1)).isUnexplained(record))
+                .as("the faults hit another node")
                 .isTrue();
     }
 
@@ -234,8 +235,8 @@ class NodeLogJudgeTest {
             LogRecord early = only(at(before, example(explanation)));
             LogRecord late = only(at(after, example(explanation)));
 
-            assertThat(judge(FaultKind.values()).isUnexplained(early)).isTrue();
-            assertThat(judge(FaultKind.values()).isUnexplained(late)).isTrue();
+            assertThat(checker(FaultKind.values()).isUnexplained(early)).isTrue();
+            assertThat(checker(FaultKind.values()).isUnexplained(late)).isTrue();
         }
     }
 
@@ -276,8 +277,8 @@ class NodeLogJudgeTest {
 
     @ParameterizedTest
     @MethodSource("defects")
-    void nothingThatIsDoneToANodeExplainsThis(String lines) {
-        assertThat(judge(FaultKind.values()).isUnexplained(only(lines))).isTrue();
+    void noFaultExplainsADefect(String lines) {
+        assertThat(checker(FaultKind.values()).isUnexplained(only(lines))).isTrue();
     }
 
     static Stream<String> harmless() {
@@ -296,8 +297,8 @@ class NodeLogJudgeTest {
 
     @ParameterizedTest
     @MethodSource("harmless")
-    void thisNeedsNoExplanation(String lines) {
-        assertThat(judge().isUnexplained(only(lines))).isFalse();
+    void harmlessRecordsNeedNoExplanation(String lines) {
+        assertThat(checker().isUnexplained(only(lines))).isFalse();
     }
 
     private static Stream<String> records(String text) {
@@ -308,8 +309,8 @@ class NodeLogJudgeTest {
         return Objects.requireNonNull(EXPLAINED.get(explanation));
     }
 
-    private static NodeLogJudge judge(FaultKind... kinds) {
-        return new NodeLogJudge(
+    private static NodeLogChecker checker(FaultKind... kinds) {
+        return new NodeLogChecker(
                 NODE, Arrays.stream(kinds).map(kind -> on(NODE, kind)).toList());
     }
 

@@ -16,18 +16,19 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A series of producers with one transactional id. Each writes to several partitions in a transaction, and commits or aborts
- * it. It leaves its last one open, and tries to commit that once its successor has begun: this must have no effect.
+ * Runs producers with one transactional id, one after the other. Each writes to several partitions in transactions, and
+ * commits or aborts them. It leaves its last transaction open, and tries to commit it after its successor has fenced
+ * it: this must have no effect.
  *
  * <p>Confined to its thread.
  */
-public final class TransactionLane implements Client {
+public final class TransactionWorkload implements WorkloadClient {
     /** The first lane of these records; those of other clients are below. */
     private static final int FIRST_LANE = 2_000;
 
-    private static final int MOST_TRANSACTIONS = 100;
-    private static final int ONE_ABORTS_IN = 4;
-    private static final int MOST_RECORDS = 6;
+    private static final int MAX_TRANSACTIONS = 100;
+    private static final int ABORT_ONE_IN = 4;
+    private static final int MAX_RECORDS = 6;
 
     private record Write(TopicPartition partition, long value) {}
 
@@ -35,19 +36,23 @@ public final class TransactionLane implements Client {
     private final Function<String, TransactionalSender> senders;
     private final WorkloadPlan copies;
     private final Journal journal;
-    private final Stop stop;
-    private final Random chance;
+    private final StopSignal stop;
+    private final Random random;
     private long counter;
-    private @Nullable TransactionalSender replaced;
+    private @Nullable TransactionalSender predecessor;
 
-    public TransactionLane(
-            int number, Function<String, TransactionalSender> senders, WorkloadPlan plan, Journal journal, Stop stop) {
+    public TransactionWorkload(
+            int number,
+            Function<String, TransactionalSender> senders,
+            WorkloadPlan plan,
+            Journal journal,
+            StopSignal stop) {
         this.number = number;
         this.senders = senders;
         this.copies = plan.copies();
         this.journal = journal;
         this.stop = stop;
-        this.chance = new Random(plan.seed() * 47 + number);
+        this.random = new Random(plan.seed() * 47 + number);
     }
 
     @Override
@@ -56,14 +61,14 @@ public final class TransactionLane implements Client {
     }
 
     @Override
-    public void life() {
+    public void run() {
         TransactionalSender sender = senders.apply(copies.group() + "/" + name());
-        commitTooLate();
-        replaced = sender;
+        commitFenced();
+        predecessor = sender;
         long process = journal.newProcess();
-        int count = chance.nextInt(MOST_TRANSACTIONS);
+        int count = random.nextInt(MAX_TRANSACTIONS);
         for (int i = 0; i < count && !stop.requested(); i++) {
-            if (!write(sender, process, chance.nextInt(ONE_ABORTS_IN) > 0)) {
+            if (!write(sender, process, random.nextInt(ABORT_ONE_IN) > 0)) {
                 return;
             }
         }
@@ -72,20 +77,20 @@ public final class TransactionLane implements Client {
 
     @Override
     public void end() {
-        if (replaced != null) {
-            replaced.abandon();
+        if (predecessor != null) {
+            predecessor.abandon();
         }
     }
 
     /** The history has this transaction as one that certainly never happens. */
-    private void commitTooLate() {
-        if (replaced != null) {
+    private void commitFenced() {
+        if (predecessor != null) {
             try {
-                replaced.commit();
+                predecessor.commit();
             } catch (RaftlogException expected) {
-                // Should it have had an effect, the checker finds records that must not be there.
+                // If the commit had an effect anyway, the checker reports an aborted read.
             } finally {
-                replaced.abandon();
+                predecessor.abandon();
             }
         }
     }
@@ -93,25 +98,25 @@ public final class TransactionLane implements Client {
     /** Returns whether the producer may continue. */
     private boolean write(TransactionalSender sender, long process, boolean commits) {
         List<Write> records = records();
-        EventPayload asked = asked(records);
-        journal.recorder().invoke(process, "txn", asked, Details.NONE);
+        EventPayload request = request(records);
+        journal.recorder().invoke(process, "txn", request, Details.NONE);
         EventPayload written;
         try {
             sender.begin();
             written = send(sender, records);
         } catch (RaftlogException e) {
-            return neverCommitted(process, asked, false);
+            return neverCommitted(process, request, false);
         }
         if (!commits) {
-            return neverCommitted(process, asked, abort(sender));
+            return neverCommitted(process, request, abort(sender));
         }
         try {
             sender.commit();
             journal.recorder().ok(process, "txn", written, Details.NONE);
-            journal.tally().succeeded(0);
+            journal.counters().succeeded(0);
             return true;
         } catch (RaftlogException e) {
-            journal.failed(process, "txn", asked, Details.NONE, e);
+            journal.failed(process, "txn", request, Details.NONE, e);
             return false;
         }
     }
@@ -123,43 +128,43 @@ public final class TransactionLane implements Client {
             return true;
         } catch (RaftlogException e) {
             // Kafka's producer allows no commit while an abort is pending.
-            replaced = null;
+            predecessor = null;
             sender.abandon();
             return false;
         }
     }
 
-    private boolean neverCommitted(long process, EventPayload asked, boolean continues) {
-        journal.recorder().fail(process, "txn", asked, Details.NONE);
-        journal.tally().refused();
+    private boolean neverCommitted(long process, EventPayload request, boolean continues) {
+        journal.recorder().fail(process, "txn", request, Details.NONE);
+        journal.counters().refused();
         return continues;
     }
 
     private void leaveOpen(TransactionalSender sender, long process) {
         List<Write> records = records();
-        EventPayload asked = asked(records);
-        journal.recorder().invoke(process, "txn", asked, Details.NONE);
+        EventPayload request = request(records);
+        journal.recorder().invoke(process, "txn", request, Details.NONE);
         try {
             sender.begin();
             send(sender, records);
         } catch (RaftlogException e) {
-            // Less is left open, then.
+            // The open transaction then has fewer records, which is fine.
         }
-        neverCommitted(process, asked, false);
+        neverCommitted(process, request, false);
     }
 
-    /** Returns the answer once all records are written. */
+    /** Returns the response once all records are written. */
     private static EventPayload send(TransactionalSender sender, List<Write> records) {
-        List<CompletableFuture<RecordMetadata>> answers = new ArrayList<>();
+        List<CompletableFuture<RecordMetadata>> responses = new ArrayList<>();
         for (Write record : records) {
             var checked = new CheckedValue(record.value(), "transaction", 0);
-            answers.add(sender.send(record.partition(), checked.keyBytes(), checked.encode()));
+            responses.add(sender.send(record.partition(), checked.keyBytes(), checked.encode()));
         }
         List<MicroOp> written = new ArrayList<>();
         for (int i = 0; i < records.size(); i++) {
             Write record = records.get(i);
             try {
-                long offset = answers.get(i).join().offset();
+                long offset = responses.get(i).join().offset();
                 written.add(new MicroOp.Sent(TopicScan.key(record.partition()), offset, Value.of(record.value())));
             } catch (CompletionException e) {
                 throw e.getCause() instanceof RaftlogException known ? known : e;
@@ -168,7 +173,7 @@ public final class TransactionLane implements Client {
         return EventPayload.of(written);
     }
 
-    private static EventPayload asked(List<Write> records) {
+    private static EventPayload request(List<Write> records) {
         return EventPayload.of(records.stream()
                 .map(record -> (MicroOp) Journal.send(record.partition(), record.value()))
                 .toList());
@@ -176,9 +181,9 @@ public final class TransactionLane implements Client {
 
     private List<Write> records() {
         List<Write> records = new ArrayList<>();
-        for (int i = 1 + chance.nextInt(MOST_RECORDS); i > 0; i--) {
+        for (int i = 1 + random.nextInt(MAX_RECORDS); i > 0; i--) {
             records.add(new Write(
-                    new TopicPartition(copies.topic(), chance.nextInt(copies.partitions())),
+                    new TopicPartition(copies.topic(), random.nextInt(copies.partitions())),
                     CheckedValue.value(FIRST_LANE + number, counter++)));
         }
         return records;

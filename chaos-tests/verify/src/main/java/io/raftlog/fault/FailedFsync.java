@@ -1,7 +1,7 @@
 package io.raftlog.fault;
 
 /** One fsync of a node fails; the node must stop itself. Healing starts it. */
-public record FailedForce(int node) implements NodeFault {
+public record FailedFsync(int node) implements NodeFault {
     @Override
     public FaultKind kind() {
         return FaultKind.FSYNC;
@@ -10,17 +10,17 @@ public record FailedForce(int node) implements NodeFault {
     @Override
     public void inject(Testbed testbed) {
         // Only once: a retry would succeed although the data may be lost.
-        testbed.failCalls(node, "fsync,fdatasync:error=EIO:when=1");
+        testbed.injectSyscallFault(node, "fsync,fdatasync:error=EIO:when=1");
     }
 
     @Override
     public void heal(Testbed testbed) {
-        testbed.leaveCallsAlone(node);
-        testbed.startOnMendedDisk(node);
+        testbed.removeSyscallFault(node);
+        testbed.startAfterDiskRepair(node);
     }
 
     @Override
     public String description() {
-        return "the disk of node " + node + " failing a force";
+        return "a failed fsync on node " + node;
     }
 }

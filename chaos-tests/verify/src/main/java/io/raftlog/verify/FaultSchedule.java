@@ -18,27 +18,27 @@ import java.util.TreeSet;
  *
  * <p>Confined to one thread.
  */
-public final class Schedule implements Iterator<PlannedFault> {
-    private static final int MOST_ACKS = 150;
-    private static final int MOST_PAUSE_MS = 1_500;
-    private static final int LEAST_HOLD_MS = 1_000;
-    private static final int MOST_HOLD_MS = 6_000;
-    private static final int ONE_OVERLAPS_IN = 3;
-    private static final int MOST_LONGER_MS = 3_000;
-    private static final List<FaultTarget> AIMS = List.of(
+public final class FaultSchedule implements Iterator<PlannedFault> {
+    private static final int MAX_ACKS = 150;
+    private static final int MAX_PAUSE_MS = 1_500;
+    private static final int MIN_HOLD_MS = 1_000;
+    private static final int MAX_HOLD_MS = 6_000;
+    private static final int OVERLAP_ONE_IN = 3;
+    private static final int MAX_LONGER_MS = 3_000;
+    private static final List<FaultTarget> TARGETS = List.of(
             FaultTarget.LEADER, FaultTarget.LEADER, FaultTarget.FOLLOWER, FaultTarget.METADATA_LEADER, FaultTarget.ANY);
 
     private final List<FaultKind> kinds;
-    private final Random chance;
+    private final Random random;
     private final List<FaultKind> round = new ArrayList<>();
 
-    public Schedule(Collection<FaultKind> kinds, long seed) {
+    public FaultSchedule(Collection<FaultKind> kinds, long seed) {
         // Sorted, so that the caller's order does not matter.
         this.kinds = List.copyOf(new TreeSet<>(kinds));
         if (this.kinds.isEmpty()) {
             throw new IllegalArgumentException("a schedule without faults");
         }
-        this.chance = new Random(seed);
+        this.random = new Random(seed);
     }
 
     @Override
@@ -50,21 +50,21 @@ public final class Schedule implements Iterator<PlannedFault> {
     public PlannedFault next() {
         if (round.isEmpty()) {
             round.addAll(kinds);
-            Collections.shuffle(round, chance);
+            Collections.shuffle(round, random);
         }
         PlannedFault planned = new PlannedFault(
                 round.remove(round.size() - 1),
-                AIMS.get(chance.nextInt(AIMS.size())),
-                chance.nextInt(MOST_ACKS),
-                Duration.ofMillis(chance.nextInt(MOST_PAUSE_MS)),
-                Duration.ofMillis(LEAST_HOLD_MS + chance.nextInt(MOST_HOLD_MS - LEAST_HOLD_MS)),
-                chance.nextLong());
-        return chance.nextInt(ONE_OVERLAPS_IN) == 0
+                TARGETS.get(random.nextInt(TARGETS.size())),
+                random.nextInt(MAX_ACKS),
+                Duration.ofMillis(random.nextInt(MAX_PAUSE_MS)),
+                Duration.ofMillis(MIN_HOLD_MS + random.nextInt(MAX_HOLD_MS - MIN_HOLD_MS)),
+                random.nextLong());
+        return random.nextInt(OVERLAP_ONE_IN) == 0
                 ? overlap(planned).map(planned::overlappedBy).orElse(planned)
                 : planned;
     }
 
-    /** Of one of the selected kinds; empty if none can be combined with the fault. */
+    /** A second fault of one of the selected kinds; empty if none can be combined with the first. */
     private Optional<Overlap> overlap(PlannedFault planned) {
         List<FaultKind> possible = kinds.stream()
                 .filter(Overlap.possibleWith(planned.kind())::contains)
@@ -73,10 +73,10 @@ public final class Schedule implements Iterator<PlannedFault> {
             return Optional.empty();
         }
         return Optional.of(new Overlap(
-                possible.get(chance.nextInt(possible.size())),
-                Duration.ofMillis(chance.nextInt((int) planned.hold().toMillis())),
-                Duration.ofMillis(chance.nextInt(MOST_LONGER_MS)),
-                chance.nextBoolean(),
-                chance.nextLong()));
+                possible.get(random.nextInt(possible.size())),
+                Duration.ofMillis(random.nextInt((int) planned.hold().toMillis())),
+                Duration.ofMillis(random.nextInt(MAX_LONGER_MS)),
+                random.nextBoolean(),
+                random.nextLong()));
     }
 }

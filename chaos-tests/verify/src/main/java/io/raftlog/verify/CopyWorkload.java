@@ -14,35 +14,35 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A series of members of a group that copies the topic in transactions, each for a while. Every record gets one copy in some
- * of the partitions, with a value that says which attempt it is from: so the copies tell which attempts were committed. The
- * client library does not, so the outcome of each is unknown in the history.
+ * Runs short-lived members of a group that copies the topic in transactions. Each record is copied to some of the
+ * output partitions, with values that identify the attempt, so the output shows which attempts were committed. The
+ * client library does not report that, so the history has every attempt with an unknown outcome.
  *
- * <p>Its functions are called by several threads.
+ * <p>The copy function is called by several threads.
  */
-public final class Copier implements Client {
+public final class CopyWorkload implements WorkloadClient {
     /** The first lane of copies; those of other records are below. */
     private static final int FIRST_LANE = 1_000;
 
-    private static final int MOST_SECONDS = 20;
+    private static final int MAX_LIFETIME_SECONDS = 20;
 
     private final int number;
     private final Processor processor;
     private final WorkloadPlan plan;
     private final WorkloadPlan copies;
     private final Journal journal;
-    private final Stop stop;
-    private final Random chance;
+    private final StopSignal stop;
+    private final Random random;
     private final AtomicLong counter = new AtomicLong();
 
-    public Copier(int number, Processor processor, WorkloadPlan plan, Journal journal, Stop stop) {
+    public CopyWorkload(int number, Processor processor, WorkloadPlan plan, Journal journal, StopSignal stop) {
         this.number = number;
         this.processor = processor;
         this.plan = plan;
         this.copies = plan.copies();
         this.journal = journal;
         this.stop = stop;
-        this.chance = new Random(plan.seed() * 43 + number);
+        this.random = new Random(plan.seed() * 43 + number);
     }
 
     @Override
@@ -51,9 +51,9 @@ public final class Copier implements Client {
     }
 
     @Override
-    public void life() throws InterruptedException {
+    public void run() throws InterruptedException {
         long until = System.nanoTime()
-                + Duration.ofSeconds(1 + chance.nextInt(MOST_SECONDS)).toNanos();
+                + Duration.ofSeconds(1 + random.nextInt(MAX_LIFETIME_SECONDS)).toNanos();
         long process = journal.newProcess();
         journal.recorder().invoke(process, "process", EventPayload.NOTHING, Details.NONE);
         try {
@@ -71,14 +71,14 @@ public final class Copier implements Client {
 
     private List<ProducerRecord<byte[], byte[]>> copy(ReadRecord record) {
         String from = TopicScan.key(record.topicPartition());
-        int count = 1 + chance.nextInt(copies.partitions());
-        int first = chance.nextInt(copies.partitions());
+        int count = 1 + random.nextInt(copies.partitions());
+        int first = random.nextInt(copies.partitions());
         List<ProducerRecord<byte[], byte[]>> written = new ArrayList<>();
-        List<MicroOp> asked = new ArrayList<>(List.of(new MicroOp.Poll()));
+        List<MicroOp> steps = new ArrayList<>(List.of(new MicroOp.Poll()));
         for (int i = 0; i < count; i++) {
             var to = new TopicPartition(copies.topic(), (first + i) % copies.partitions());
             var copy = new CheckedValue(CheckedValue.value(FIRST_LANE + number, counter.incrementAndGet()), "copy", 0);
-            asked.add(Journal.send(to, copy.value()));
+            steps.add(Journal.send(to, copy.value()));
             written.add(ProducerRecord.of(to.topic(), copy.keyBytes(), copy.encode())
                     .withPartition(to.partition()));
         }
@@ -86,10 +86,10 @@ public final class Copier implements Client {
                 .with("commit", Map.of(from, record.offset() + 1))
                 .with("from", Collections.nCopies(count, List.of(from, record.offset())));
         long process = journal.newProcess();
-        journal.recorder().invoke(process, "txn", EventPayload.of(asked), details);
-        // What is written is sent after this.
+        journal.recorder().invoke(process, "txn", EventPayload.of(steps), details);
+        // The output is sent only after this function returns.
         journal.recorder().info(process, "txn", Journal.polled(List.of(record)), Details.NONE);
-        journal.tally().succeeded(1);
+        journal.counters().succeeded(1);
         return written;
     }
 }

@@ -16,27 +16,27 @@ import java.util.stream.IntStream;
  *
  * <p>Confined to its thread.
  */
-final class AssignedPoller implements Client {
-    private static final Duration POLL = Duration.ofMillis(200);
-    private static final int MOST_POLLS = 200;
-    /** How far before the end a new consumer begins at most. */
-    private static final int MOST_BEHIND = 300;
+final class ConsumerWorkload implements WorkloadClient {
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
+    private static final int MAX_POLLS = 200;
+    /** The maximum distance of a new consumer's start position from the end, in offsets. */
+    private static final int MAX_START_LAG = 300;
 
     private final int number;
     private final ClientLibrary clients;
     private final WorkloadPlan plan;
     private final Journal journal;
-    private final Stop stop;
-    private final Random chance;
+    private final StopSignal stop;
+    private final Random random;
     private boolean first = true;
 
-    AssignedPoller(int number, ClientLibrary clients, WorkloadPlan plan, Journal journal, Stop stop) {
+    ConsumerWorkload(int number, ClientLibrary clients, WorkloadPlan plan, Journal journal, StopSignal stop) {
         this.number = number;
         this.clients = clients;
         this.plan = plan;
         this.journal = journal;
         this.stop = stop;
-        this.chance = new Random(plan.seed() * 37 + number);
+        this.random = new Random(plan.seed() * 37 + number);
     }
 
     @Override
@@ -45,14 +45,14 @@ final class AssignedPoller implements Client {
     }
 
     @Override
-    public void life() {
+    public void run() {
         List<TopicPartition> partitions = IntStream.range(0, plan.partitions())
                 .mapToObj(partition -> new TopicPartition(plan.topic(), partition))
                 .toList();
         try (RecordReader reader = clients.reader()) {
             long process = journal.newProcess();
             reader.assign(positions(reader, partitions));
-            int polls = 1 + chance.nextInt(MOST_POLLS);
+            int polls = 1 + random.nextInt(MAX_POLLS);
             for (int i = 0; i < polls && !stop.requested(); i++) {
                 if (!poll(reader, process)) {
                     return;
@@ -66,7 +66,7 @@ final class AssignedPoller implements Client {
         partitions.forEach(partition -> positions.put(partition, 0L));
         if (!first) {
             positions.putAll(reader.endOffsets(partitions));
-            positions.replaceAll((partition, end) -> Math.max(0, end - chance.nextInt(MOST_BEHIND)));
+            positions.replaceAll((partition, end) -> Math.max(0, end - random.nextInt(MAX_START_LAG)));
         }
         first = false;
         return positions;
@@ -76,9 +76,9 @@ final class AssignedPoller implements Client {
     private boolean poll(RecordReader reader, long process) {
         journal.recorder().invoke(process, "poll", Journal.polling(), Details.NONE);
         try {
-            List<ReadRecord> records = reader.poll(POLL);
+            List<ReadRecord> records = reader.poll(POLL_TIMEOUT);
             journal.recorder().ok(process, "poll", Journal.polled(records), Details.NONE);
-            journal.tally().succeeded(records.size());
+            journal.counters().succeeded(records.size());
             return true;
         } catch (RaftlogException e) {
             return !journal.failed(process, "poll", Journal.polling(), Details.NONE, e);

@@ -1,0 +1,66 @@
+package io.raftlog.verify.nodelog;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Compares the explanations with the code that logs. After a renamed logger or a reworded message, an explanation would
+ * match nothing, and only a long run with faults would show it.
+ */
+class ExplanationTest {
+    private static final List<String> NODE_MODULES = List.of("raft-log", "partition-manager", "client-sdk/protocol");
+
+    /** A literal phrase in a regular expression. */
+    private static final Pattern PHRASE = Pattern.compile("(?<!\\\\)[A-Za-z][A-Za-z ,]{8,}[A-Za-z]");
+
+    @Test
+    void everyLoggerIsAClass() {
+        assertThat(Arrays.stream(Explanation.values()).map(Explanation::logger))
+                .filteredOn(logger -> !logger.isEmpty())
+                .allSatisfy(
+                        logger -> assertThat(Explanation.class.getResource("/" + logger.replace('.', '/') + ".class"))
+                                .as(logger)
+                                .isNotNull());
+    }
+
+    @Test
+    void everyPhraseOfOurOwnMessagesIsInTheSourceOfTheNode() throws IOException {
+        String source = nodeSource();
+
+        List<String> phrases = Arrays.stream(Explanation.values())
+                .filter(explanation -> explanation.logger().startsWith("io.raftlog."))
+                .flatMap(explanation ->
+                        PHRASE.matcher(explanation.message().pattern()).results())
+                .map(MatchResult::group)
+                .toList();
+
+        assertThat(phrases)
+                .isNotEmpty()
+                .filteredOn(phrase -> !source.contains(phrase))
+                .isEmpty();
+    }
+
+    /** The lines of the main code that have a string literal, with concatenated literals joined. */
+    private static String nodeSource() throws IOException {
+        var source = new StringBuilder();
+        for (String module : NODE_MODULES) {
+            try (Stream<Path> files = Files.walk(Path.of("..", "..", module, "src", "main", "java"))) {
+                for (Path file : files.filter(Files::isRegularFile).toList()) {
+                    Files.readAllLines(file).stream()
+                            .filter(line -> line.contains("\""))
+                            .forEach(source::append);
+                }
+            }
+        }
+        return source.toString().replaceAll("\"\\s*\\+\\s*\"", "");
+    }
+}
