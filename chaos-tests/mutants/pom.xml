@@ -9,7 +9,7 @@
   </parent>
   <artifactId>raftlog-mutants</artifactId>
   <name>raftlog mutants</name>
-  <description>Bugs that are sown into the code while it is loaded, and the tests that must notice each.</description>
+  <description>Bugs that are injected into the code as it is loaded, and the tests that must detect each.</description>
 
   <dependencies>
     <!-- Comes after every module whose tests run here; those are taken from its target/test-classes. -->
@@ -33,7 +33,7 @@
       <artifactId>junit-platform-launcher</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- What the tests of the modules need beyond that. -->
+    <!-- Further dependencies of the modules' tests. -->
     <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>

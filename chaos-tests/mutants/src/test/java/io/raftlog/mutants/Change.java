@@ -3,17 +3,17 @@ package io.raftlog.mutants;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is different in one method of production code.
+ * A mutation of one method of the production code.
  *
  * <p>Immutable. Names classes as strings: most are not visible from here, and none may be loaded before it is changed.
  *
  * @param type the class, as {@link Class#getName} gives it
  * @param method all methods of that name, and the lambdas in them
- * @param kind what in the method
+ * @param kind whether a call, a field read or the whole body is replaced
  * @param owner the class whose method is called or whose field is read; empty for the whole method
  * @param member that method or field; empty for the whole method
- * @param instead a static method that does it instead, {@code Class#method}; null if nothing is done and zero or null is
- *     the result
+ * @param replacement the static method that replaces it, as {@code Class#method}; null to remove it, so that its result
+ *     is zero or null
  */
 record Change(
         String type,
@@ -21,14 +21,14 @@ record Change(
         Kind kind,
         String owner,
         String member,
-        @Nullable String instead) {
+        @Nullable String replacement) {
     enum Kind {
         CALL,
         FIELD,
         WHOLE
     }
 
-    /** The method in which something will be different. */
+    /** Starts a change of this method. */
     static Place in(String type, String method) {
         return new Place(type, method);
     }
@@ -39,29 +39,32 @@ record Change(
 
     @Override
     public String toString() {
-        return type + "." + method + ": " + (kind == Kind.WHOLE ? "all of it" : owner + "." + member) + " -> "
-                + (instead == null ? "nothing" : instead);
+        return type + "." + method + ": " + (kind == Kind.WHOLE ? "whole body" : owner + "." + member) + " -> "
+                + (replacement == null ? "nothing" : replacement);
     }
 
-    /** Half a change. */
+    /** The method to change. */
     record Place(String type, String method) {
         /** Every call of this method. */
-        Place.What calls(String owner, String called) {
-            return new What(this, Kind.CALL, owner, called);
+        Place.Target calls(String owner, String called) {
+            return new Target(this, Kind.CALL, owner, called);
         }
 
         /** Every read of this field. */
-        Place.What reads(String owner, String field) {
-            return new What(this, Kind.FIELD, owner, field);
+        Place.Target reads(String owner, String field) {
+            return new Target(this, Kind.FIELD, owner, field);
         }
 
-        /** The method from its beginning to its end. */
-        Place.What whole() {
-            return new What(this, Kind.WHOLE, "", "");
+        /** The whole body of the method. */
+        Place.Target whole() {
+            return new Target(this, Kind.WHOLE, "", "");
         }
 
-        record What(Place place, Kind kind, String owner, String member) {
-            /** @param replacement {@code Class#method}, static; gets what was there, and the changed object if it wants */
+        record Target(Place place, Kind kind, String owner, String member) {
+            /**
+             * @param replacement {@code Class#method}, static; takes the receiver and the arguments, and optionally the
+             *     calling object
+             */
             Change becomes(String replacement) {
                 return new Change(place.type(), place.method(), kind, owner, member, replacement);
             }

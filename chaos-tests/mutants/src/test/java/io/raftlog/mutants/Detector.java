@@ -8,16 +8,17 @@ import java.util.regex.Pattern;
  *
  * <p>Immutable.
  *
- * @param method a method of the class, as it is written there
- * @param within time for it, with the start of its process
- * @param says a regular expression found in the failure: one for another reason proves nothing
+ * @param method the name of the test method
+ * @param timeout includes the start of the JVM
+ * @param expectedFailure a regular expression that the failure must contain, because an unrelated failure proves
+ *     nothing
  */
-record Detector(TestModule module, String testClass, String method, Duration within, String says) {
-    boolean noticed(String failure) {
-        return Pattern.compile(says, Pattern.DOTALL).matcher(failure).find();
+record Detector(TestModule module, String testClass, String method, Duration timeout, String expectedFailure) {
+    boolean detects(String failure) {
+        return Pattern.compile(expectedFailure, Pattern.DOTALL).matcher(failure).find();
     }
 
-    /** Whether it is the same test, whatever is expected of it. */
+    /** Identifies the test, without the expected failure. */
     String test() {
         return testClass + "#" + method;
     }

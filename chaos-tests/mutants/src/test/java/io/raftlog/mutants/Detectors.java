@@ -5,12 +5,12 @@ import static io.raftlog.mutants.TestModule.RAFT_LOG;
 
 import java.time.Duration;
 
-/** Tests that notice several of the mutants. */
+/** Tests that detect several mutants. */
 final class Detectors {
     static final Duration PURE = Duration.ofMinutes(1);
     /** Real Raft servers wait for real timeouts. */
     static final Duration REPLICATED = Duration.ofMinutes(2);
-    /** Of the coordinator of groups. */
+    /** The package of the group coordinator. */
     static final String HOSTED = "io.raftlog.broker.group.hosted.";
 
     private static final String PARTITION = "io.raftlog.partition.";
@@ -28,7 +28,7 @@ final class Detectors {
                 says);
     }
 
-    /** A replica over a disk that forgets. */
+    /** A replica on a disk that loses unsynced writes. */
     static Detector crashes(String says) {
         return new Detector(
                 RAFT_LOG,
@@ -47,7 +47,7 @@ final class Detectors {
         return new Detector(RAFT_LOG, RAFT + "host.RaftSettingsTest", test, PURE, says);
     }
 
-    /** Two coordinators of groups, in virtual time. */
+    /** Two group coordinators, in virtual time. */
     static Detector coordinators(String says) {
         return new Detector(
                 PARTITION_MANAGER,

@@ -17,14 +17,14 @@ import java.util.jar.Attributes;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 
-/** Runs tests in processes of their own, with a mutant or without. Confined to one thread. */
+/** Runs a test in a new JVM, with or without a mutant. Confined to one thread. */
 final class Fork {
-    private static final int MOST_OUTPUT = 4_000;
+    private static final int MAX_OUTPUT_CHARS = 4_000;
 
     private final Path folder;
     private final Path agent;
 
-    /** @param folder for what the processes leave behind */
+    /** @param folder for the results and the output of the processes */
     Fork(Path folder) throws IOException {
         this.folder = folder.toAbsolutePath();
         Files.createDirectories(this.folder);
@@ -35,7 +35,7 @@ final class Fork {
     private Path agent() throws IOException {
         Manifest manifest = new Manifest();
         manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
-        manifest.getMainAttributes().putValue("Premain-Class", Sower.class.getName());
+        manifest.getMainAttributes().putValue("Premain-Class", MutationAgent.class.getName());
         Path jar = folder.resolve("agent.jar");
         try (OutputStream file = Files.newOutputStream(jar)) {
             new JarOutputStream(file, manifest).close();
@@ -43,37 +43,37 @@ final class Fork {
         return jar;
     }
 
-    /** @param mutantId empty for the code as it is */
+    /** @param mutantId empty for the unchanged code */
     Outcome run(Detector detector, Optional<String> mutantId) throws IOException, InterruptedException {
-        Path own = Files.createDirectories(folder.resolve(mutantId.orElse("none") + "-" + detector.method()));
-        Path result = own.resolve("result.properties");
+        Path directory = Files.createDirectories(folder.resolve(mutantId.orElse("none") + "-" + detector.method()));
+        Path result = directory.resolve("result.properties");
         Files.deleteIfExists(result);
         long begun = System.nanoTime();
         Process process = new ProcessBuilder(command(detector, mutantId, result))
-                .directory(own.toFile())
+                .directory(directory.toFile())
                 .redirectErrorStream(true)
-                .redirectOutput(own.resolve("output.txt").toFile())
+                .redirectOutput(directory.resolve("output.txt").toFile())
                 .start();
         boolean ended;
         try {
-            ended = process.waitFor(detector.within().toMillis(), TimeUnit.MILLISECONDS);
+            ended = process.waitFor(detector.timeout().toMillis(), TimeUnit.MILLISECONDS);
         } finally {
             process.destroyForcibly().waitFor();
         }
         Duration took = Duration.ofNanos(System.nanoTime() - begun);
         if (!Files.exists(result)) {
-            String why = ended ? "ended with status " + process.exitValue() : "took too long";
-            return new Outcome(false, 0, why + "\n" + outputIn(own), "", took);
+            String why = ended ? "ended with status " + process.exitValue() : "timed out";
+            return new Outcome(false, 0, why + "\n" + outputIn(directory), "", took);
         }
-        Properties told = new Properties();
+        Properties properties = new Properties();
         try (Reader file = Files.newBufferedReader(result)) {
-            told.load(file);
+            properties.load(file);
         }
         return new Outcome(
                 true,
-                Integer.parseInt(told.getProperty(OneTest.TESTS)),
-                told.getProperty(OneTest.FAILURE),
-                told.getProperty(OneTest.UNSOWN),
+                Integer.parseInt(properties.getProperty(SingleTestRunner.TESTS)),
+                properties.getProperty(SingleTestRunner.FAILURE),
+                properties.getProperty(SingleTestRunner.UNAPPLIED),
                 took);
     }
 
@@ -83,15 +83,15 @@ final class Fork {
         command.add("-Xmx1g");
         mutantId.ifPresent(id -> command.add("-javaagent:" + agent + "=" + id));
         command.add("-cp");
-        // First: modules have test classes and resources of the same names.
+        // The module's classes come first, because modules have test classes and resources of the same names.
         command.add(detector.module().testClasses() + File.pathSeparator + System.getProperty("java.class.path"));
-        command.add(OneTest.class.getName());
+        command.add(SingleTestRunner.class.getName());
         command.addAll(List.of(result.toString(), detector.testClass(), detector.method()));
         return command;
     }
 
-    private static String outputIn(Path own) throws IOException {
-        String output = new String(Files.readAllBytes(own.resolve("output.txt")), StandardCharsets.UTF_8);
-        return output.substring(Math.max(0, output.length() - MOST_OUTPUT));
+    private static String outputIn(Path directory) throws IOException {
+        String output = new String(Files.readAllBytes(directory.resolve("output.txt")), StandardCharsets.UTF_8);
+        return output.substring(Math.max(0, output.length() - MAX_OUTPUT_CHARS));
     }
 }

@@ -22,9 +22,9 @@ final class KafkaPortMutants {
             new Mutant(
                     "M30",
                     "a busy partition refuses a batch and takes later ones, so a producer without idempotence is reordered",
-                    List.of(in(BROKER + "kafka.ProduceRequests", "append")
-                            .calls(BROKER + "request.ProduceHandler", "handle")
-                            .becomes(BROKER + "request.ProduceBugs#refusedIfBusy")),
+                    List.of(in(BROKER + "listener.kafka.ProduceRequests", "append")
+                            .calls(BROKER + "api.ProduceHandler", "handle")
+                            .becomes(BROKER + "api.ProduceBugs#refusedIfBusy")),
                     verify("overtaken-send")));
 
     private KafkaPortMutants() {}

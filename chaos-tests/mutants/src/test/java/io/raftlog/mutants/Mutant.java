@@ -3,20 +3,20 @@ package io.raftlog.mutants;
 import java.util.List;
 
 /**
- * A bug, and the tests that must notice it.
+ * A bug, and the tests that must detect it.
  *
  * <p>Immutable.
  *
- * @param id as the test plan numbers it, with a word behind it where one number has several bugs
+ * @param id a number, with a suffix if the number has several bugs
  * @param bug what is wrong, in one sentence
- * @param detectors each by itself
+ * @param detectors each of them must detect the bug
  */
 record Mutant(String id, String bug, List<Change> changes, List<Detector> detectors) {
     Mutant {
         changes = List.copyOf(changes);
         detectors = List.copyOf(detectors);
         if (changes.isEmpty() || detectors.isEmpty()) {
-            throw new IllegalArgumentException(id + " changes nothing, or no test is to notice it");
+            throw new IllegalArgumentException(id + " needs a change and a detector");
         }
     }
 

@@ -20,7 +20,7 @@ import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
 
 /**
- * Checks that the code which mutants change still exists, and the tests that detect them. Takes a second, so it runs in
+ * Checks that the code which mutants change and the tests that detect them still exist. Takes a second, so it runs in
  * every build. Whether the tests do detect them is checked by {@link MutantsTest}, in minutes.
  */
 class MutantPlacesTest {
@@ -34,34 +34,35 @@ class MutantPlacesTest {
 
     @ParameterizedTest
     @MethodSource("mutants")
-    void allOfAMutantFindsItsPlace(Mutant mutant) throws IOException {
+    void everyChangeApplies(Mutant mutant) throws IOException {
         assertThat(missing(mutant)).isEmpty();
     }
 
     @Test
-    void aChangeWithoutItsPlaceIsTold() throws IOException {
+    void aChangeWithoutATargetIsReported() throws IOException {
         assertThat(missing(Mutants.GONE))
-                .anyMatch(line -> line.startsWith("found no place for io.raftlog.partition.ProducerSequence.admitted"));
+                .anyMatch(
+                        line -> line.startsWith("found no target for io.raftlog.partition.ProducerSequence.admitted"));
     }
 
     private static List<String> missing(Mutant mutant) throws IOException {
-        var sower = new Sower(mutant.changes());
+        var agent = new MutationAgent(mutant.changes());
         Set<String> types = new HashSet<>();
         for (Change change : mutant.changes()) {
             if (types.add(change.type())) {
                 String name = change.type().replace('.', '/');
-                try (InputStream bytes = Sower.class.getClassLoader().getResourceAsStream(name + ".class")) {
+                try (InputStream bytes = MutationAgent.class.getClassLoader().getResourceAsStream(name + ".class")) {
                     assertThat(bytes).as(change.type()).isNotNull();
-                    sower.transform(null, name, null, null, bytes.readAllBytes());
+                    agent.transform(null, name, null, null, bytes.readAllBytes());
                 }
             }
         }
-        return sower.missing();
+        return agent.missing();
     }
 
     @ParameterizedTest
     @MethodSource("detectors")
-    void aTestThatIsToNoticeIsThere(Detector detector) throws IOException {
+    void everyDetectorExists(Detector detector) throws IOException {
         Path type = detector.module().testClasses().resolve(detector.testClass().replace('.', '/') + ".class");
 
         assertThat(methodsOf(type)).contains(detector.method());
@@ -88,7 +89,7 @@ class MutantPlacesTest {
     }
 
     @Test
-    void everyNumberOfThePlanHasAMutantAndEveryMutantItsOwnName() {
+    void everyNumberHasAMutantAndIdsAreUnique() {
         assertThat(Mutants.ALL).extracting(Mutant::id).doesNotHaveDuplicates();
         assertThat(Mutants.ALL).extracting(mutant -> mutant.id().split("-")[0]).containsAll(Mutants.NUMBERS);
     }

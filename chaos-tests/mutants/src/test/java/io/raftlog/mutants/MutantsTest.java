@@ -22,17 +22,17 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Every mutant is noticed by its tests, for its reason and in its time, and the same tests pass without it.
+ * Each mutant makes its detectors fail for the expected reason, and the same tests pass without it.
  *
- * <p>{@code -Draftlog.mutants=M6,M12} runs these alone, {@code M5} all whose number is that. What was noticed by what, and
- * how fast, is in {@code target/mutants/report.txt} afterwards.
+ * <p>{@code -Draftlog.mutants=M6,M12} selects mutants; {@code M5} selects all with that number. The results and their
+ * durations are written to {@code target/mutants/report.txt}.
  */
 @LongRunning("a process for each mutant, five minutes in all")
 class MutantsTest {
     private static final Path FOLDER = Path.of("target/mutants");
     private static final List<String> REPORT = new ArrayList<>();
-    /** By test: one may be there for several mutants. */
-    private static final Map<String, Outcome> WITHOUT = new HashMap<>();
+    /** The outcome without a mutant, by test: one test may detect several mutants. */
+    private static final Map<String, Outcome> BASELINES = new HashMap<>();
 
     private static Fork fork;
 
@@ -58,11 +58,11 @@ class MutantsTest {
 
     @ParameterizedTest(name = "{0}, by {1}")
     @MethodSource("mutants")
-    void isNoticed(Mutant mutant, Detector detector) throws Exception {
-        Outcome without = WITHOUT.get(detector.test());
+    void isDetected(Mutant mutant, Detector detector) throws Exception {
+        Outcome without = BASELINES.get(detector.test());
         if (without == null) {
             without = fork.run(detector, Optional.empty());
-            WITHOUT.put(detector.test(), without);
+            BASELINES.put(detector.test(), without);
         }
         assertThat(without).as("%s without the mutant", detector.test()).returns(true, Outcome::passed);
 
@@ -73,23 +73,27 @@ class MutantsTest {
                         mutant.id(),
                         with.seconds(),
                         without.seconds(),
-                        isNoticed(detector, with) ? "noticed by" : "NOT by",
+                        isDetected(detector, with) ? "detected by" : "NOT by",
                         detector.test()));
-        assertThat(with.unsown()).as("of %s nothing may be left out", mutant).isEmpty();
+        assertThat(with.unapplied())
+                .as("all changes of %s were applied", mutant)
+                .isEmpty();
         assertThat(with.tests())
-                .as("%s ran; it said %s", detector.test(), with.failure())
+                .as("%s ran; its failure: %s", detector.test(), with.failure())
                 .isPositive();
         assertThat(with.failure())
-                .as("%s survives %s, which would have said \"%s\"", mutant, detector.test(), detector.says())
-                .matches(detector::noticed);
+                .as(
+                        "%s survives %s, which should fail with \"%s\"",
+                        mutant, detector.test(), detector.expectedFailure())
+                .matches(detector::detects);
     }
 
-    private static boolean isNoticed(Detector detector, Outcome with) {
-        return with.unsown().isEmpty() && detector.noticed(with.failure());
+    private static boolean isDetected(Detector detector, Outcome with) {
+        return with.unapplied().isEmpty() && detector.detects(with.failure());
     }
 
     @Test
-    void aChangeWithoutItsPlaceIsTold() throws Exception {
+    void aChangeWithoutATargetIsReported() throws Exception {
         Detector quick = new Detector(
                 TestModule.RAFT_LOG,
                 "io.raftlog.partition.ProducerSequenceTest",
@@ -99,8 +103,8 @@ class MutantsTest {
 
         Outcome outcome = fork.run(quick, Optional.of(Mutants.GONE.id()));
 
-        assertThat(outcome.unsown())
-                .contains("found no place for io.raftlog.partition.ProducerSequence.admitted: all of it")
+        assertThat(outcome.unapplied())
+                .contains("found no target for io.raftlog.partition.ProducerSequence.admitted: whole body")
                 .contains("there is no class io.raftlog.partition.NoSuchBugs");
     }
 }

@@ -3,16 +3,16 @@ package io.raftlog.mutants;
 import java.time.Duration;
 
 /**
- * What became of a test in a process of its own.
+ * The outcome of a test in its own JVM.
  *
  * <p>Immutable.
  *
- * @param ended false if the process had to be ended, or ended without a result
+ * @param ended false if the process timed out, or exited without a result
  * @param tests how many tests ran
  * @param failure with stack traces; empty if it passed
- * @param unsown what of the mutant found no place; empty if all of it did
+ * @param unapplied the changes of the mutant that could not be applied; empty if all were
  */
-record Outcome(boolean ended, int tests, String failure, String unsown, Duration took) {
+record Outcome(boolean ended, int tests, String failure, String unapplied, Duration took) {
     boolean passed() {
         return ended && tests > 0 && failure.isEmpty();
     }

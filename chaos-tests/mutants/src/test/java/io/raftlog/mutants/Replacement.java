@@ -12,7 +12,7 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * Writes the instructions of what stands in a changed place: a call of a static method, or of nothing.
+ * Emits the bytecode that replaces a call, a field read or a body: a call of a static method, or a default value.
  *
  * <p>Immutable.
  *
@@ -20,12 +20,12 @@ import org.objectweb.asm.Type;
  * @param descriptor of the method
  */
 record Replacement(String owner, String name, String descriptor) {
-    /** Reads the class of the replacement; it is not loaded by that. */
+    /** Reads the class file of the replacement without loading the class. */
     static Replacement of(Change change) throws IOException {
-        if (change.instead() == null) {
+        if (change.replacement() == null) {
             return new Replacement("", "", "");
         }
-        String[] parts = change.instead().split("#");
+        String[] parts = change.replacement().split("#");
         String owner = parts[0].replace('.', '/');
         List<String> descriptors = new ArrayList<>();
         try (InputStream bytes = Replacement.class.getClassLoader().getResourceAsStream(owner + ".class")) {
@@ -58,31 +58,31 @@ record Replacement(String owner, String name, String descriptor) {
         };
     }
 
-    /** @param caller internal name of the class that calls; empty if there is no object to hand over */
+    /** @param caller internal name of the class that calls; empty in a static method */
     void ofCall(MethodVisitor to, int opcode, String called, String calledDescriptor, String caller) {
-        List<Type> given = new ArrayList<>();
+        List<Type> arguments = new ArrayList<>();
         if (opcode != Opcodes.INVOKESTATIC) {
-            given.add(Type.getObjectType(called));
+            arguments.add(Type.getObjectType(called));
         }
-        given.addAll(List.of(Type.getArgumentTypes(calledDescriptor)));
-        instead(to, given, Type.getReturnType(calledDescriptor), caller);
+        arguments.addAll(List.of(Type.getArgumentTypes(calledDescriptor)));
+        emit(to, arguments, Type.getReturnType(calledDescriptor), caller);
     }
 
     void ofRead(MethodVisitor to, String read, String fieldDescriptor, String reader) {
-        instead(to, List.of(Type.getObjectType(read)), Type.getType(fieldDescriptor), reader);
+        emit(to, List.of(Type.getObjectType(read)), Type.getType(fieldDescriptor), reader);
     }
 
-    /** What is given lies on the stack. */
-    private void instead(MethodVisitor to, List<Type> given, Type result, String self) {
+    /** The arguments are on the operand stack. */
+    private void emit(MethodVisitor to, List<Type> arguments, Type result, String self) {
         if (owner.isEmpty()) {
-            for (int i = given.size() - 1; i >= 0; i--) {
-                to.visitInsn(given.get(i).getSize() == 2 ? Opcodes.POP2 : Opcodes.POP);
+            for (int i = arguments.size() - 1; i >= 0; i--) {
+                to.visitInsn(arguments.get(i).getSize() == 2 ? Opcodes.POP2 : Opcodes.POP);
             }
-            pushNothing(to, result);
+            pushDefault(to, result);
             return;
         }
-        if (!descriptor.equals(descriptorOf(given, result))) {
-            List<Type> more = new ArrayList<>(given);
+        if (!descriptor.equals(descriptorOf(arguments, result))) {
+            List<Type> more = new ArrayList<>(arguments);
             more.add(Type.getObjectType(self));
             require(descriptorOf(more, result), self);
             to.visitVarInsn(Opcodes.ALOAD, 0);
@@ -90,21 +90,21 @@ record Replacement(String owner, String name, String descriptor) {
         to.visitMethodInsn(Opcodes.INVOKESTATIC, owner, name, descriptor, false);
     }
 
-    /** The whole method: it hands over all that it gets. */
+    /** Emits a whole body, which passes on the receiver and all parameters. */
     void asBody(MethodVisitor to, String type, boolean isStatic, String methodDescriptor) {
-        List<Type> given = new ArrayList<>();
+        List<Type> arguments = new ArrayList<>();
         if (!isStatic) {
-            given.add(Type.getObjectType(type));
+            arguments.add(Type.getObjectType(type));
         }
-        given.addAll(List.of(Type.getArgumentTypes(methodDescriptor)));
+        arguments.addAll(List.of(Type.getArgumentTypes(methodDescriptor)));
         Type result = Type.getReturnType(methodDescriptor);
         to.visitCode();
         if (owner.isEmpty()) {
-            pushNothing(to, result);
+            pushDefault(to, result);
         } else {
-            require(descriptorOf(given, result), type);
+            require(descriptorOf(arguments, result), type);
             int local = 0;
-            for (Type each : given) {
+            for (Type each : arguments) {
                 to.visitVarInsn(each.getOpcode(Opcodes.ILOAD), local);
                 local += each.getSize();
             }
@@ -122,11 +122,11 @@ record Replacement(String owner, String name, String descriptor) {
         }
     }
 
-    private static String descriptorOf(List<Type> given, Type result) {
-        return Type.getMethodDescriptor(result, given.toArray(Type[]::new));
+    private static String descriptorOf(List<Type> arguments, Type result) {
+        return Type.getMethodDescriptor(result, arguments.toArray(Type[]::new));
     }
 
-    private static void pushNothing(MethodVisitor to, Type result) {
+    private static void pushDefault(MethodVisitor to, Type result) {
         switch (result.getSort()) {
             case Type.VOID -> {}
             case Type.LONG -> to.visitInsn(Opcodes.LCONST_0);

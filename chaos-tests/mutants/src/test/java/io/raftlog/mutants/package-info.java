@@ -1,13 +1,12 @@
 /**
- * Mutants: bugs that raftlog does not have, sown into its classes while they are loaded, each to be noticed by the test
- * that is there for it.
+ * Mutants: bugs that are injected into raftlog's classes as they are loaded. Each must be detected by specific tests.
  *
  * <pre>
- *   Mutant ─► Change (in this method, this call becomes that one) ─► the bug's code, in the package that it is sown into
+ *   Mutant ─► Change (in this method, this call becomes that one) ─► the bug's code, in the package of the changed class
  *      │
- *      └────► Detector: module, test, time, words of the failure
+ *      └────► Detector: module, test, timeout, expected failure
  *
- *   MutantsTest ─► Fork ─► java -javaagent:… (Sower) OneTest ─► result
+ *   MutantsTest ─► Fork ─► java -javaagent:… (MutationAgent) SingleTestRunner ─► result
  * </pre>
  */
 @NullMarked

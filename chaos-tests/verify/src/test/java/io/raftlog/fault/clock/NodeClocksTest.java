@@ -52,7 +52,8 @@ class NodeClocksTest {
                         ClockPrinter.class.getName())
                 .redirectError(ProcessBuilder.Redirect.INHERIT);
         builder.environment().putAll(preload.environment());
-        process = builder.start(); return process;
+        process = builder.start();
+        return process;
     }
 
     @AfterEach
@@ -63,7 +64,10 @@ class NodeClocksTest {
     }
 
     @Test
-    void theWallClockOfARunningProcessJumpsButItsMonotonicClockDoesNot() throws Exception { Process printer = start(); try (Writer requests = printer.outputWriter(UTF_8); BufferedReader responses = printer.inputReader(UTF_8)) {
+    void theWallClockOfARunningProcessJumpsButItsMonotonicClockDoesNot() throws Exception {
+        Process printer = start();
+        try (Writer requests = printer.outputWriter(UTF_8);
+                BufferedReader responses = printer.inputReader(UTF_8)) {
             Times first = query(requests, responses);
             assertThat(first.wallMs() - System.currentTimeMillis()).isBetween(-TOLERANCE_MS, TOLERANCE_MS);
 

@@ -44,7 +44,8 @@ class InterruptedCommandTest {
     @Test
     void aDemoWhoseNodesAreStarting() throws Exception {
         Process demo = start("demo");
-        awaitWhileRunning(demo, () -> nodes().findAny().isPresent() && pids().findAny().isPresent());
+        awaitWhileRunning(
+                demo, () -> nodes().findAny().isPresent() && pids().findAny().isPresent());
 
         interrupt(demo);
 

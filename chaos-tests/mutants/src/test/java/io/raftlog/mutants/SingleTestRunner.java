@@ -20,20 +20,20 @@ import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
-/** A process that runs one test method and writes what became of it into a file. */
-final class OneTest {
+/** The main class of a JVM that runs one test method and writes its outcome to a file. */
+final class SingleTestRunner {
     static final String TESTS = "tests";
     static final String FAILURE = "failure";
-    static final String UNSOWN = "unsown";
+    static final String UNAPPLIED = "unapplied";
 
-    private OneTest() {}
+    private SingleTestRunner() {}
 
     /** @param args the file for the result, the test's class, its method */
     public static void main(String[] args) throws IOException {
         LauncherDiscoveryRequest request = LauncherDiscoveryRequestBuilder.request()
                 .selectors(selectClass(args[1]))
                 .filters(only(args[2]))
-                // The first failure says enough, and neither is one remembered for the next run.
+                // The first failure is enough, and it must not be stored for the next run.
                 .configurationParameter("jqwik.shrinking.default", "OFF")
                 .configurationParameter("jqwik.database", "")
                 .build();
@@ -42,11 +42,11 @@ final class OneTest {
         Properties outcome = new Properties();
         outcome.setProperty(TESTS, String.valueOf(results.tests));
         outcome.setProperty(FAILURE, results.failures.toString());
-        outcome.setProperty(UNSOWN, String.join("; ", Sower.unsown()));
+        outcome.setProperty(UNAPPLIED, String.join("; ", MutationAgent.unapplied()));
         try (Writer file = Files.newBufferedWriter(Path.of(args[0]))) {
             outcome.store(file, null);
         }
-        // Threads of a test that failed half-way must not keep the process.
+        // Threads of a test that failed half-way must not keep the JVM alive.
         System.exit(0);
     }
 
@@ -62,7 +62,7 @@ final class OneTest {
                 .orElse("");
     }
 
-    /** Counts what ran, and keeps what failed. */
+    /** Counts the tests and collects their failures. */
     private static final class Results implements TestExecutionListener {
         int tests;
         final StringWriter failures = new StringWriter();

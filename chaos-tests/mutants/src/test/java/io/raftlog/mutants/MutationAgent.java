@@ -16,42 +16,42 @@ import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
 
 /**
- * The agent: changes the classes of one mutant as they are loaded, and keeps account of it. A change whose place is not
- * there any more is told, by {@link #unsown}: nothing it was to prove is proved.
+ * The Java agent that changes the classes of one mutant as they are loaded. {@link #unapplied} reports changes whose
+ * target no longer exists, because a mutant that was not applied proves nothing.
  *
  * <p>Thread-safe.
  */
-final class Sower implements ClassFileTransformer {
-    private static volatile @Nullable Sower instance;
+final class MutationAgent implements ClassFileTransformer {
+    private static volatile @Nullable MutationAgent instance;
 
     private final List<Change> changes;
-    private final AtomicIntegerArray places;
+    private final AtomicIntegerArray matches;
     private final List<String> failures = new CopyOnWriteArrayList<>();
 
-    Sower(List<Change> changes) {
+    MutationAgent(List<Change> changes) {
         this.changes = List.copyOf(changes);
-        this.places = new AtomicIntegerArray(changes.size());
+        this.matches = new AtomicIntegerArray(changes.size());
     }
 
-    /** @param mutantId the mutant to sow */
+    /** @param mutantId the mutant to apply */
     public static void premain(String mutantId, Instrumentation instrumentation) {
-        Sower sower = new Sower(Mutants.ofId(mutantId).changes());
-        instance = sower;
-        instrumentation.addTransformer(sower);
+        MutationAgent agent = new MutationAgent(Mutants.ofId(mutantId).changes());
+        instance = agent;
+        instrumentation.addTransformer(agent);
     }
 
-    /** What of this process's mutant was not sown, or why; empty if all was, or there is no mutant. */
-    static List<String> unsown() {
-        Sower sower = instance;
-        return sower == null ? List.of() : sower.missing();
+    /** The changes of this JVM's mutant that were not applied, with the reasons; empty without a mutant. */
+    static List<String> unapplied() {
+        MutationAgent agent = instance;
+        return agent == null ? List.of() : agent.missing();
     }
 
-    /** What has found no place in the classes that were transformed so far, or why. */
+    /** The changes that matched nothing in the classes transformed so far, with the reasons. */
     List<String> missing() {
         List<String> missing = new ArrayList<>(failures);
         for (int i = 0; i < changes.size(); i++) {
-            if (places.get(i) == 0) {
-                missing.add("found no place for " + changes.get(i));
+            if (matches.get(i) == 0) {
+                missing.add("found no target for " + changes.get(i));
             }
         }
         return missing;
@@ -69,25 +69,25 @@ final class Sower implements ClassFileTransformer {
             return null;
         }
         try {
-            return sow(name, bytes);
+            return mutate(name, bytes);
         } catch (IOException | RuntimeException e) {
-            // Thrown, it would be dropped.
+            // The JVM ignores exceptions of a transformer.
             failures.add(name + ": " + e);
             return null;
         }
     }
 
-    private byte[] sow(String name, byte[] bytes) throws IOException {
-        byte[] sown = bytes;
+    private byte[] mutate(String name, byte[] bytes) throws IOException {
+        byte[] mutated = bytes;
         for (int i = 0; i < changes.size(); i++) {
             if (changes.get(i).type().equals(name)) {
-                ClassReader reader = new ClassReader(sown);
+                ClassReader reader = new ClassReader(mutated);
                 ClassWriter writer = new ClassWriter(reader, ClassWriter.COMPUTE_MAXS);
                 reader.accept(new InClass(writer, i), 0);
-                sown = writer.toByteArray();
+                mutated = writer.toByteArray();
             }
         }
-        return sown;
+        return mutated;
     }
 
     private final class InClass extends ClassVisitor {
@@ -132,7 +132,7 @@ final class Sower implements ClassFileTransformer {
             if (!name.equals(change.method())) {
                 return next;
             }
-            places.incrementAndGet(number);
+            matches.incrementAndGet(number);
             replacement.asBody(next, type, isStatic, descriptor);
             return null;
         }
@@ -147,8 +147,8 @@ final class Sower implements ClassFileTransformer {
 
             @Override
             public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean ofInterface) {
-                if (isPlace(Change.Kind.CALL, owner, name)) {
-                    places.incrementAndGet(number);
+                if (isTarget(Change.Kind.CALL, owner, name)) {
+                    matches.incrementAndGet(number);
                     replacement.ofCall(mv, opcode, owner, descriptor, isStatic ? "" : type);
                 } else {
                     super.visitMethodInsn(opcode, owner, name, descriptor, ofInterface);
@@ -157,15 +157,15 @@ final class Sower implements ClassFileTransformer {
 
             @Override
             public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
-                if (opcode == Opcodes.GETFIELD && isPlace(Change.Kind.FIELD, owner, name)) {
-                    places.incrementAndGet(number);
+                if (opcode == Opcodes.GETFIELD && isTarget(Change.Kind.FIELD, owner, name)) {
+                    matches.incrementAndGet(number);
                     replacement.ofRead(mv, owner, descriptor, isStatic ? "" : type);
                 } else {
                     super.visitFieldInsn(opcode, owner, name, descriptor);
                 }
             }
 
-            private boolean isPlace(Change.Kind kind, String owner, String name) {
+            private boolean isTarget(Change.Kind kind, String owner, String name) {
                 Change change = changes.get(number);
                 return change.kind() == kind
                         && change.member().equals(name)
