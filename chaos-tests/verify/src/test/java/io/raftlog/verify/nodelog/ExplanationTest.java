@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 class ExplanationTest {
     private static final List<String> NODE_MODULES = List.of("raft-log", "partition-manager", "client-sdk/protocol");
 
-    /** A literal phrase in a regular expression. */
-    private static final Pattern PHRASE = Pattern.compile("(?<!\\\\)[A-Za-z][A-Za-z ,]{8,}[A-Za-z]");
+    /** Literal words in a regular expression: not part of an escape such as {@code \S}, nor a file extension. */
+    private static final Pattern PHRASE = Pattern.compile("(?<![\\\\.A-Za-z])[A-Za-z][A-Za-z ]{5,}[A-Za-z]");
 
     @Test
     void everyLoggerIsAClass() {
