@@ -8,7 +8,6 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.concurrent.CompletionException;
 
 /** The topic of a measurement. It is created if it does not exist and a partition count is given. */
 public final class BenchTopic {
@@ -32,17 +31,9 @@ public final class BenchTopic {
                     "topic \"" + name + "\" does not exist",
                     "create it:  raftlog bench produce " + name + " --partitions 6"));
         }
-        try {
-            return admin.createTopic(NewTopic.of(name)
-                            .withPartitions(partitions.getAsInt())
-                            .withReplicationFactor(replicas))
-                    .join();
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof RuntimeException refused) {
-                throw refused;
-            }
-            throw e;
-        }
+        return admin.createTopic(
+                        NewTopic.of(name).withPartitions(partitions.getAsInt()).withReplicationFactor(replicas))
+                .join();
     }
 
     private static void requirePartitions(Topic topic, OptionalInt expected) {

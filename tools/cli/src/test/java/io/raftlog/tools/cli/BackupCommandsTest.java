@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.raftlog.client.RaftlogClient;
+import io.raftlog.tier.Slow;
 import io.raftlog.tools.backup.Backup;
 import io.raftlog.tools.cli.output.Json;
 import io.raftlog.tools.cluster.LocalCluster;
@@ -108,6 +109,7 @@ class BackupCommandsTest {
         assertThat(records()).isEqualTo(records);
     }
 
+    @Slow("writes and restores 15 MB")
     @Test
     void largeBatchesInTheTopicsCodecAreRestored() throws IOException {
         run("topic", "create", "scans", "-p", "1", "-c", "compression.type=lz4", "-c", "max.message.bytes=50000000");
@@ -128,6 +130,7 @@ class BackupCommandsTest {
                 .isTrue();
     }
 
+    @Slow("creates three topics twice, and joins a group seven times")
     @Test
     void refusedTopicsDoNotStopTheOthersAndAreRestoredWithAnotherNameOrSetting() throws IOException {
         List<String> topics = List.of("named", "plain", "tuned");
@@ -160,6 +163,7 @@ class BackupCommandsTest {
         }
     }
 
+    @Slow("creates two topics twice")
     @Test
     void anInvalidBatchStopsOnlyItsPartitionAndIsSkippedOnRequest() throws IOException {
         run("topic", "create", "broken", "-p", "1");
@@ -187,6 +191,7 @@ class BackupCommandsTest {
                 .contains("\"offset\":0", "\"offset\":2");
     }
 
+    @Slow("joins three groups, and restores twice")
     @Test
     void settingsOfGroupsAreRestoredUnlessTheGroupHasSome() throws Exception {
         run("topic", "create", "timed", "-p", "1");

@@ -8,6 +8,7 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.tier.Slow;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.BufferedReader;
 import java.nio.file.Path;
@@ -84,6 +85,7 @@ class ClusterCommandsTest {
                 .containsPattern("records were read and sent until");
     }
 
+    @Slow("starts another JVM")
     @Test
     void anIdleConsumeExitsOnABrokenPipe() throws Exception {
         create("watched", 1);

@@ -116,7 +116,7 @@ class MainTest {
         assertThat(here.run(command.split(" "))).isEqualTo(4);
 
         assertThat(here.stderr())
-                .startsWith("RL-5003 the cluster " + clusterId + " in " + folder.resolve("c") + "  is not running\n")
+                .startsWith("RL-5003 the cluster " + clusterId + " in " + folder.resolve("c") + " is not running\n")
                 .contains("raftlog local start");
     }
 

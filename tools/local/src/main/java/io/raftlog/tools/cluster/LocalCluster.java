@@ -285,7 +285,7 @@ public final class LocalCluster implements AutoCloseable {
         processes.kill(id);
     }
 
-    /** {@code kill -STOP}: the process keeps its connections and answers nothing, once this returns. */
+    /** {@code kill -STOP}: the process keeps its connections, and does not respond once this returns. */
     public void pause(int id) {
         processes.pause(id);
     }

@@ -138,7 +138,7 @@ public final class RestoreCommand extends ChangingSubcommand {
         AtomicLong written = new AtomicLong();
         Runtime.getRuntime().addShutdownHook(onInterrupt);
         try (Progress progress = Progress.of(stdio(), "restore", "bytes", bytes)) {
-            restore.apply(planned, some -> progress.at(written.addAndGet(some)), this::say);
+            restore.apply(planned, appended -> progress.at(written.addAndGet(appended)), this::say);
         } finally {
             Runtime.getRuntime().removeShutdownHook(onInterrupt);
         }

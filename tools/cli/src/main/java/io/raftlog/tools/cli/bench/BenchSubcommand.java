@@ -29,6 +29,7 @@ import picocli.CommandLine.Parameters;
 /** The base of the bench commands: topic options and output. */
 abstract class BenchSubcommand extends Subcommand {
     private static final int MAX_REPLICAS = 3;
+    private static final int DEFAULT_PARTITIONS = 6;
 
     @Parameters(
             arity = "0..1",
@@ -48,13 +49,19 @@ abstract class BenchSubcommand extends Subcommand {
 
     final Topic ensureTopic(RaftlogClient client) {
         int nodes = client.admin().describeCluster().join().nodes().size();
-        Optional<Integer> partitionCount =
-                Optional.ofNullable(topic == null && partitions == null ? Integer.valueOf(6) : partitions);
-        return BenchTopic.ensure(
-                client.admin(),
-                topic == null ? "bench-" + partitionCount.orElse(6) : topic,
-                partitionCount.map(OptionalInt::of).orElse(OptionalInt.empty()),
-                Math.min(MAX_REPLICAS, nodes));
+        return BenchTopic.ensure(client.admin(), topicName(), partitionCount(), Math.min(MAX_REPLICAS, nodes));
+    }
+
+    final String topicName() {
+        return topic == null ? "bench-" + partitionCount().orElseThrow() : topic;
+    }
+
+    /** Empty if the topic must exist. */
+    final OptionalInt partitionCount() {
+        if (partitions != null) {
+            return OptionalInt.of(partitions);
+        }
+        return topic == null ? OptionalInt.of(DEFAULT_PARTITIONS) : OptionalInt.empty();
     }
 
     /** Prints the parameters first: on standard output as text, on standard error if the result is JSON. */

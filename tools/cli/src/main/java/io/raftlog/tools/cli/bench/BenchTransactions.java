@@ -9,7 +9,6 @@ import io.raftlog.tools.cli.output.ExitCode;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
-import java.util.OptionalInt;
 import java.util.concurrent.ExecutionException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -24,7 +23,6 @@ import picocli.CommandLine.Option;
         })
 final class BenchTransactions extends BenchSubcommand {
     private static final long WARM_UP_DIVISOR = 10;
-    private static final int PARTITIONS = 6;
 
     @Option(
             names = {"-n", "--transactions"},
@@ -81,14 +79,10 @@ final class BenchTransactions extends BenchSubcommand {
     }
 
     private TransactionBench.Parameters parameters(String servers) throws InterruptedException {
-        OptionalInt partitionCount = topic == null && partitions == null
-                ? OptionalInt.of(PARTITIONS)
-                : partitions == null ? OptionalInt.empty() : OptionalInt.of(partitions);
-        String name = topic == null ? "bench-" + partitionCount.getAsInt() : topic;
         try {
             return new TransactionBench.Parameters(
-                    name,
-                    TransactionBench.partitions(servers, name, partitionCount),
+                    topicName(),
+                    TransactionBench.partitions(servers, topicName(), partitionCount()),
                     producers,
                     transactions,
                     records,

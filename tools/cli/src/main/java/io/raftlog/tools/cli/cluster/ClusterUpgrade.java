@@ -86,7 +86,7 @@ final class ClusterUpgrade extends ChangingSubcommand {
                 return List.of((old.isEmpty() ? "start nodes " + unreachable : "upgrade nodes " + old)
                         + " next; until then any node can be rolled back");
             }
-            return List.of(unreachable.isEmpty() ? "nothing to raise" : "nodes " + unreachable + "  are unreachable");
+            return List.of(unreachable.isEmpty() ? "nothing to raise" : "nodes " + unreachable + " are unreachable");
         }
     }
 

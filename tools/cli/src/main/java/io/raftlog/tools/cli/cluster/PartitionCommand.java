@@ -8,11 +8,9 @@ import io.raftlog.client.admin.ReplicaMove;
 import io.raftlog.client.admin.ReplicaTarget;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.TopicPartition;
-import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.command.Topics;
-import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cli.output.Table;
 import java.util.ArrayList;
@@ -158,7 +156,7 @@ public final class PartitionCommand {
             try (RaftlogClient client = connect()) {
                 Placement placement = client.admin().placement();
                 if (dryRun) {
-                    requireExisting(client);
+                    Topics.requirePartition(Topics.find(this, client, partition.topic()), partition.partition());
                     output().print(inProgress(await(placement.describe())), this::wouldCancel);
                     return ExitCode.OK;
                 }
@@ -168,17 +166,6 @@ public final class PartitionCommand {
                                 it -> List.of("the move of " + partition + " is cancelled"));
             }
             return ExitCode.OK;
-        }
-
-        private void requireExisting(RaftlogClient client) throws Exception {
-            int partitions =
-                    Topics.find(this, client, partition.topic()).partitions().size();
-            if (partition.partition() >= partitions) {
-                throw CommandFailure.of(
-                        ErrorCode.UNKNOWN_PARTITION,
-                        "topic \"" + partition.topic() + "\" has partitions 0 to " + (partitions - 1) + ", not "
-                                + partition.partition());
-            }
         }
 
         private List<MoveView> inProgress(PlacementDescription placement) {

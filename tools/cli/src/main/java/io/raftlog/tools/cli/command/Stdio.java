@@ -23,7 +23,7 @@ public record Stdio(
         Map<String, String> environment,
         Path directory) {
 
-    /** Those of this process. The launcher says which are terminals. */
+    /** The streams of this process. The launcher detects which are terminals. */
     public static Stdio ofProcess() {
         return new Stdio(
                 System.in,

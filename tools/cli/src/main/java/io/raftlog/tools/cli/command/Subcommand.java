@@ -162,7 +162,7 @@ public abstract class Subcommand implements Callable<Integer> {
         if (global().noInput || !stdio().isInteractive()) {
             throw CommandFailure.usage(question + " That needs to be confirmed.", "add --yes if you mean it");
         }
-        stdio().err().print(Names.escaped(question + " Type " + expected + "  to confirm:  "));
+        stdio().err().print(Names.escaped(question + " Type " + expected + " to confirm: "));
         stdio().err().flush();
         try {
             BufferedReader reader = new BufferedReader(new InputStreamReader(stdio().in(), StandardCharsets.UTF_8));

@@ -19,16 +19,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one thread, because it counts records.
  */
 public final class RecordFormat {
-    /** Part of the command's help. */
-    public static final String SYNTAX = """
-            %t topic   %p partition   %o offset   %e leader epoch   %i count, from 1
-            %k key     %v value (%s too)          %h headers; %h{ %k=%v } formats each
-            %T %K %V   lengths of topic, key and value, -1 for null   %H number of headers
-            %d         timestamp in ms; %d{iso} as ISO-8601, %d{HH:mm:ss} by a pattern, in UTC
-            %%         a percent sign; \\n \\t \\r \\\\ \\xHH as in C
-            texts take {hex} {base64} {json}; numbers take {hex} {big8} {big16} {big32} {big64} {little8} .. {little64}
-            """;
-
     /** One step of a format. */
     private interface Part {
         void write(RecordView record, long count, OutputStream out) throws IOException;

@@ -161,7 +161,7 @@ public final class LocalCommand {
 
     @Command(
             name = "pause",
-            description = "Suspend a node's process (SIGSTOP): it keeps its connections and answers nothing.")
+            description = "Suspend a node's process (SIGSTOP): it keeps its connections but does not respond.")
     static final class Pause extends LocalSubcommand {
         @Parameters(paramLabel = "N", description = "The node id.")
         int node;

@@ -46,7 +46,7 @@ final class FileFailure {
         return new ErrorReport(ExitCode.FAILED, "", message, List.of());
     }
 
-    /** Some exceptions have no message: their type says it. */
+    /** Some exceptions have no message: their type is the reason. */
     private static String reason(FileSystemException failure) {
         if (failure.getReason() != null) {
             return failure.getReason();

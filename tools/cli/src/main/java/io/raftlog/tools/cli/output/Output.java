@@ -70,10 +70,6 @@ public final class Output {
         return format;
     }
 
-    public Stdout stdout() {
-        return stdout;
-    }
-
     public boolean isWide() {
         return format == OutputFormat.WIDE;
     }

@@ -7,7 +7,6 @@ import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.error.OffsetOutOfRangeException;
 import io.raftlog.model.TopicPartition;
-import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.command.ReadingRange;
 import io.raftlog.tools.cli.command.Subcommand;
@@ -180,14 +179,7 @@ public final class ConsumeCommand extends Subcommand {
     }
 
     private List<TopicPartition> selected(Topic found) {
-        int all = found.partitions().size();
-        for (int partition : partitions) {
-            if (partition < 0 || partition >= all) {
-                throw CommandFailure.of(
-                        ErrorCode.UNKNOWN_PARTITION,
-                        "topic \"" + topic + "\" has partitions 0 to " + (all - 1) + ", not " + partition);
-            }
-        }
+        partitions.forEach(partition -> Topics.requirePartition(found, partition));
         return found.partitions().stream()
                 .map(Topic.Partition::partition)
                 .filter(partition -> partitions.isEmpty() || partitions.contains(partition))

@@ -5,7 +5,7 @@ import io.raftlog.client.Producer;
 import io.raftlog.client.ProducerRecord;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
-import io.raftlog.protocol.ErrorCode;
+import io.raftlog.client.admin.Topic;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.tools.cli.command.Progress;
 import io.raftlog.tools.cli.command.Subcommand;
@@ -123,11 +123,9 @@ public final class ProduceCommand extends Subcommand {
         long startNanos = System.nanoTime();
         try (Lines lines = open();
                 RaftlogClient client = connect()) {
-            int partitions = Topics.find(this, client, topic).partitions().size();
-            if (partition != null && (partition < 0 || partition >= partitions)) {
-                throw CommandFailure.of(
-                        ErrorCode.UNKNOWN_PARTITION,
-                        "topic \"" + topic + "\" has partitions 0 to " + (partitions - 1) + ", not " + partition);
+            Topic found = Topics.find(this, client, topic);
+            if (partition != null) {
+                Topics.requirePartition(found, partition);
             }
             ProduceReport report = new ProduceReport(topic, stdio().out(), output().format());
             InputRecords records = new InputRecords(lines, parser);
@@ -193,7 +191,7 @@ public final class ProduceCommand extends Subcommand {
                 .count();
         if (keyOptions > 1) {
             throw CommandFailure.usage("of -k, --key-field, --key-separator, -f and --input-format jsonl only one can"
-                    + " say what the key is");
+                    + " select the key");
         }
         if (keepPartitions && !isRecords) {
             throw CommandFailure.usage("--keep-partitions needs lines that name one: --input-format jsonl");

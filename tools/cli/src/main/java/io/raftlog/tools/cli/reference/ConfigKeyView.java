@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * A configuration key in {@code -o json}.
  *
  * @param defaultValue null if the key must be set
- * @param allowed the rule for values; empty if the type says it all
+ * @param allowed the rule for values; empty if any value of the type is allowed
  */
 record ConfigKeyView(
         String key, String type, @Nullable String defaultValue, String allowed, String importance, String meaning) {
