@@ -4,10 +4,10 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What nodes store and replicate, with the number of its format at each cluster level.
+ * The formats that nodes store and replicate, with their version at each cluster level.
  *
- * <p>To change one: raise {@link #LEVELS}, give the constant one more number, write the new layout only {@linkplain #at
- * at} that level, and keep reading the old ones.
+ * <p>To change a format, raise {@link #LEVELS}, add a version to its constant, write the new layout only
+ * {@linkplain #at at} that level, and keep reading the old layouts.
  */
 public enum Format {
     /** A command in the Raft log of the metadata group, see {@code metadata.proto}. */
@@ -19,13 +19,13 @@ public enum Format {
     /** The checkpoint of a partition, as a file and in a seed. */
     PARTITION_CHECKPOINT(1, 2);
 
-    /** The levels so far, each with formats of its own. The second has transactions. */
+    /** The number of cluster levels. Level 2 adds transactions. */
     private static final int LEVELS = 2;
 
-    /** The highest level that this version can write and read. Tests of upgrades have nodes that can do less. */
+    /** The highest level that this build can read and write. Upgrade tests override it. */
     public static final int NEWEST_LEVEL = Integer.getInteger("raftlog.test.newest.level", LEVELS);
 
-    @SuppressWarnings("ImmutableEnumChecker") // List.of makes one that cannot change.
+    @SuppressWarnings("ImmutableEnumChecker") // List.of returns an immutable list.
     private final List<Integer> byLevel;
 
     /** @param byLevel from level 1 on; the last one also holds for the levels after it */
@@ -33,7 +33,7 @@ public enum Format {
         this.byLevel = List.of(byLevel);
     }
 
-    /** The newest format that may be written at this level of the cluster. Levels to come have a number more each. */
+    /** The newest version that may be written at this cluster level. Each level above {@link #LEVELS} adds one. */
     public int at(int level) {
         return byLevel.get(Math.min(level, byLevel.size()) - 1) + Math.max(0, level - LEVELS);
     }
@@ -41,7 +41,7 @@ public enum Format {
     /**
      * The format to write at this level of the cluster.
      *
-     * @param needed the oldest format that has room for the content
+     * @param needed the oldest format that can represent the content
      */
     public int at(int level, int needed) {
         if (needed > at(level)) {

@@ -12,7 +12,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks through a log file, batch by batch. It reads headers only, through a small window, unless asked for a batch.
+ * Iterates over the batches of a segment file. It reads only headers, through a small window, unless {@link #batch} is
+ * called.
  *
  * <p>Confined to one thread.
  */
@@ -67,8 +68,8 @@ public final class BatchCursor {
             throw corrupt("a batch of " + found.sizeInBytes() + " bytes reaches beyond the end at byte " + limit);
         }
         if (nextOffset >= 0 && found.baseOffset() != nextOffset) {
-            throw corrupt("a batch with base offset " + found.baseOffset() + " stands where offset " + nextOffset
-                    + " must follow");
+            throw corrupt("a batch with base offset " + found.baseOffset() + " was found where offset " + nextOffset
+                    + " is expected");
         }
         position = nextPosition;
         nextPosition += found.sizeInBytes();
@@ -86,7 +87,7 @@ public final class BatchCursor {
         }
     }
 
-    /** Whether there is a next batch and it begins at or before an offset; does not step. */
+    /** Whether there is a next batch that begins at or before {@code offset}. Does not advance the cursor. */
     boolean beginsBy(long offset) throws IOException {
         return limit - nextPosition >= RecordBatch.HEADER_BYTES
                 && headerAt(nextPosition).baseOffset() <= offset;
@@ -111,19 +112,19 @@ public final class BatchCursor {
         return nextOffset;
     }
 
-    /** Header of the current batch. Not before the first step. */
+    /** Header of the current batch. Call {@link #next} first. */
     public BatchHeader header() {
         return Objects.requireNonNull(header);
     }
 
     BatchSpan span() throws IOException {
-        BatchHeader now = header();
+        BatchHeader current = header();
         return new BatchSpan(
-                now.baseOffset(),
-                now.nextOffset(),
-                now.sizeInBytes(),
-                now.maxTimestamp(),
-                now.control() ? aborted() : null);
+                current.baseOffset(),
+                current.nextOffset(),
+                current.sizeInBytes(),
+                current.maxTimestamp(),
+                current.control() ? aborted() : null);
     }
 
     private @Nullable AbortedTransaction aborted() throws IOException {

@@ -22,7 +22,7 @@ record BatchRun(List<BatchSpan> spans, List<ByteBuffer> bytes, int sizeBytes, lo
         for (BatchSpan span : spans) {
             if (span.baseOffset() != end) {
                 throw new IllegalArgumentException("a batch with base offset " + span.baseOffset()
-                        + " stands where offset " + end + " must follow");
+                        + " was found where offset " + end + " is expected");
             }
             end = span.nextOffset();
             total += span.sizeBytes();

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 
-/** Batches that were read already. */
+/** Batches that are held in a buffer. */
 record BatchesInMemory(ByteBuffer bytes) implements StoredBatches {
     @Override
     public int sizeInBytes() {

@@ -3,8 +3,7 @@ package io.raftlog.log;
 import java.io.IOException;
 
 /**
- * Compaction of a log ended early, because it was told to stop or because the log was closed or changed meanwhile. The
- * log is intact.
+ * Compaction of a log ended early, because its throttle stopped it or the log was closed or changed. The log is intact.
  */
 public final class CleaningStoppedException extends IOException {
     private static final long serialVersionUID = 1L;

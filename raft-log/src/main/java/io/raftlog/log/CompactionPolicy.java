@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * When a log is worth compacting, and how far. Pure: the caller passes the time and the segments.
+ * Decides when a log is compacted, and up to which offset. Pure: the caller passes the time and the segments.
  *
  * <p>Immutable.
  *
  * @param deleteRetentionMs how long a tombstone is kept after the first compaction that read it
  * @param minLagMs records younger than this are not compacted, nor are any after them
  * @param maxLagMs records older than this are compacted, however little that saves
- * @param minDirtyRatio share of bytes not compacted yet, from 0 to 1, above which compaction is worth it
+ * @param minDirtyRatio share of bytes not compacted yet, from 0 to 1, above which compaction is due
  */
 public record CompactionPolicy(long deleteRetentionMs, long minLagMs, long maxLagMs, double minDirtyRatio) {
     /**
@@ -31,7 +31,7 @@ public record CompactionPolicy(long deleteRetentionMs, long minLagMs, long maxLa
         }
     }
 
-    /** The same policy, but everything that may be compacted is due at once. */
+    /** This policy without a minimum lag or dirty ratio, so that every cleanable segment is due. */
     public CompactionPolicy withoutDelay() {
         return new CompactionPolicy(deleteRetentionMs, 0, maxLagMs, 0);
     }
@@ -44,21 +44,21 @@ public record CompactionPolicy(long deleteRetentionMs, long minLagMs, long maxLa
      * @param limit bytes at or above this offset must not be changed
      */
     public Optional<Work> work(List<SegmentInfo> segments, CompactionProgress progress, long limit, long nowMs) {
-        List<SegmentInfo> touchable = segments.stream()
+        List<SegmentInfo> cleanable = segments.stream()
                 .takeWhile(segment -> !segment.active() && segment.nextOffset() <= limit && oldEnough(segment, nowMs))
                 .toList();
-        if (touchable.isEmpty()) {
+        if (cleanable.isEmpty()) {
             return Optional.empty();
         }
-        long endOffset = touchable.get(touchable.size() - 1).nextOffset();
-        List<SegmentInfo> dirty = touchable.stream()
+        long endOffset = cleanable.get(cleanable.size() - 1).nextOffset();
+        List<SegmentInfo> dirty = cleanable.stream()
                 .filter(segment -> segment.nextOffset() > progress.firstDirtyOffset())
                 .toList();
-        boolean tombstonesDue = progress.earliestTombstoneEndMs() <= nowMs;
+        boolean tombstonesDue = progress.earliestDeleteHorizonMs() <= nowMs;
         if (dirty.isEmpty() && !tombstonesDue) {
             return Optional.empty();
         }
-        double ratio = (double) sizeOf(dirty) / Math.max(1, sizeOf(touchable));
+        double ratio = (double) sizeOf(dirty) / Math.max(1, sizeOf(cleanable));
         boolean overdue = dirty.stream().anyMatch(segment -> isOverdue(segment, nowMs));
         return Optional.of(new Work(
                 endOffset, deleteRetentionMs, ratio, overdue, ratio > minDirtyRatio || overdue || tombstonesDue));

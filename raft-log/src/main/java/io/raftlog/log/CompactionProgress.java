@@ -1,16 +1,16 @@
 package io.raftlog.log;
 
 /**
- * How far the compactions of a log got.
+ * How far a log is compacted.
  *
  * <p>Immutable.
  *
  * @param firstDirtyOffset first offset not compacted yet; below it each key has only its newest record, and only
  *     tombstones are left to remove
- * @param earliestTombstoneEndMs when the first tombstone below it may be dropped; {@link #NO_TOMBSTONE} if there is
+ * @param earliestDeleteHorizonMs when the first tombstone below it may be dropped; {@link #NO_TOMBSTONE} if there is
  *     none
  */
-public record CompactionProgress(long firstDirtyOffset, long earliestTombstoneEndMs) {
+public record CompactionProgress(long firstDirtyOffset, long earliestDeleteHorizonMs) {
     public static final long NO_TOMBSTONE = Long.MAX_VALUE;
 
     /** Nothing was compacted yet, or the progress is unknown. */

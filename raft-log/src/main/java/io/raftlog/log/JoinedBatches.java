@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 
-/** Batches of one place followed by those of another. */
+/** The concatenation of two ranges of batches. */
 record JoinedBatches(StoredBatches first, StoredBatches second) implements StoredBatches {
     @Override
     public int sizeInBytes() {

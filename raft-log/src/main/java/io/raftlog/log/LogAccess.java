@@ -6,15 +6,15 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * The locks of a log: one for its writer, one for its maintenance (retention and compaction). After a failed write the
- * log takes no more changes, because what is on disk is unknown until it is opened again.
+ * log rejects all changes, because what is on disk is unknown until it is opened again.
  *
  * <p>Thread-safe.
  */
 final class LogAccess {
     /** Held during an operation at the end of the log. Maintenance rarely takes it. */
-    private final ReentrantLock writing = new ReentrantLock();
+    private final ReentrantLock writeLock = new ReentrantLock();
     /** Held while sealed segments are deleted or replaced. */
-    private final ReentrantLock upkeep = new ReentrantLock();
+    private final ReentrantLock maintenanceLock = new ReentrantLock();
 
     private final Path directory;
     private volatile boolean closed;
@@ -28,36 +28,36 @@ final class LogAccess {
         void run() throws IOException;
     }
 
-    /** Changes the end of the log. A failure is final. */
+    /** Runs a change at the end of the log. After a failure the log rejects all changes. */
     void write(Work work) throws IOException {
-        exclusively(writing, () -> change(work));
+        exclusively(writeLock, () -> change(work));
     }
 
     /**
-     * Blocks changes at the end of the log while it runs. Changes nothing itself, except through {@link #write}. A
-     * failure is not final.
+     * Runs an action while the end of the log cannot change, except through nested calls of {@link #write}. A failure
+     * of the action itself leaves the log usable.
      */
     void withoutWrites(Work work) throws IOException {
-        exclusively(writing, work);
+        exclusively(writeLock, work);
     }
 
-    /** Changes segments before the active one. A failure is final. */
-    void keepUp(Work work) throws IOException {
-        exclusively(upkeep, () -> change(work));
+    /** Runs a change of sealed segments. After a failure the log rejects all changes. */
+    void maintain(Work work) throws IOException {
+        exclusively(maintenanceLock, () -> change(work));
     }
 
     /** Waits for both locks, then runs this as the last change. Does nothing if the log is closed. */
     void close(Work last) throws IOException {
-        writing.lock();
-        upkeep.lock();
+        writeLock.lock();
+        maintenanceLock.lock();
         try {
             if (!closed) {
                 closed = true;
                 last.run();
             }
         } finally {
-            upkeep.unlock();
-            writing.unlock();
+            maintenanceLock.unlock();
+            writeLock.unlock();
         }
     }
 

@@ -4,7 +4,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** A log was closed before or during a call, as when its replica is deleted, moved or rebuilt. Says nothing of the disk. */
+/**
+ * The log was closed before or during a call, for example because its replica was deleted, moved or rebuilt. This is
+ * not a disk failure.
+ */
 public final class LogClosedException extends IOException {
     private static final long serialVersionUID = 1L;
 

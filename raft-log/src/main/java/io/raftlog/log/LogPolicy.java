@@ -30,14 +30,15 @@ public record LogPolicy(
     }
 
     /** Whether the active segment should be sealed now. An empty one never is. */
-    public boolean ends(SegmentInfo active, long nowMs) {
+    public boolean shouldRoll(SegmentInfo active, long nowMs) {
         return active.nextOffset() > active.baseOffset()
                 && active.firstTimestamp() != TimeIndex.NO_TIMESTAMP
-                && (nowMs - active.firstTimestamp() > maxSegmentAgeMs() || !isBelieved(active.firstTimestamp(), nowMs));
+                && (nowMs - active.firstTimestamp() > maxSegmentAgeMs()
+                        || !isPlausible(active.firstTimestamp(), nowMs));
     }
 
     /** A segment whose first timestamp lies far in the future would never be old enough. */
-    private boolean isBelieved(long timestamp, long nowMs) {
-        return retention.map(policy -> policy.believes(timestamp, nowMs)).orElse(true);
+    private boolean isPlausible(long timestamp, long nowMs) {
+        return retention.map(policy -> policy.isPlausible(timestamp, nowMs)).orElse(true);
     }
 }

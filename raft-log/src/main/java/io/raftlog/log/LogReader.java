@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 
 /**
  * Reads a log while other threads append, truncate, delete or replace segments. Takes no lock: it reads from an
- * immutable view, and again if a truncation happened meanwhile.
+ * immutable view, and retries if a truncation overlapped the read.
  *
  * <p>Thread-safe.
  */
@@ -36,17 +36,17 @@ final class LogReader {
 
     /** See {@link PartitionLog#segments}. */
     List<SegmentInfo> segments() throws IOException {
-        return read(now -> {
+        return read(snapshot -> {
             List<SegmentInfo> infos = new ArrayList<>();
-            for (int i = 0; i < now.segments().size(); i++) {
-                Segment segment = now.segments().get(i);
+            for (int i = 0; i < snapshot.segments().size(); i++) {
+                Segment segment = snapshot.segments().get(i);
                 infos.add(new SegmentInfo(
                         segment.baseOffset(),
-                        now.nextOffsetOf(i),
-                        now.limitOf(segment),
-                        from(now, segment, (held, limit) -> held.firstTimeMs(disk, limit)),
-                        segment.lastTimeMs(disk, now.limitOf(segment)),
-                        now.isActive(segment)));
+                        snapshot.nextOffsetOf(i),
+                        snapshot.limitOf(segment),
+                        from(snapshot, segment, (retained, limit) -> retained.firstTimeMs(disk, limit)),
+                        segment.lastTimeMs(disk, snapshot.limitOf(segment)),
+                        snapshot.isActive(segment)));
             }
             return infos;
         });
@@ -54,14 +54,14 @@ final class LogReader {
 
     /** See {@link PartitionLog#find}. */
     StoredBatches find(long offset, long endOffset, int maxBytes) throws IOException {
-        return find(offset, endOffset, maxBytes, (now, range, limit) -> List.of())
+        return find(offset, endOffset, maxBytes, (snapshot, range, limit) -> List.of())
                 .batches();
     }
 
     /** See {@link PartitionLog#findCommitted}. */
     CommittedBatches findCommitted(long offset, long lastStableOffset, int maxBytes) throws IOException {
-        return find(offset, lastStableOffset, maxBytes, (now, range, limit) -> {
-            List<AbortedTransaction> aborted = now.abortedIn(offset, lastStableOffset);
+        return find(offset, lastStableOffset, maxBytes, (snapshot, range, limit) -> {
+            List<AbortedTransaction> aborted = snapshot.abortedIn(offset, lastStableOffset);
             if (aborted.isEmpty()) {
                 return aborted;
             }
@@ -72,9 +72,9 @@ final class LogReader {
         });
     }
 
-    /** Looks for aborted transactions in the view that the batches are from: compaction may change both. */
+    /** Finds aborted transactions in the same view as the batches, because compaction may change both. */
     private interface AbortedIn {
-        List<AbortedTransaction> range(LogView now, Segment.Range range, int limit) throws IOException;
+        List<AbortedTransaction> range(LogView snapshot, Segment.Range range, int limit) throws IOException;
     }
 
     /** @param gaps the empty batches before the range */
@@ -82,10 +82,10 @@ final class LogReader {
 
     private CommittedBatches find(long offset, long endOffset, int maxBytes, AbortedIn abortedIn) throws IOException {
         while (true) {
-            Optional<Found> found = read(now -> {
-                requireHeld(now, offset);
-                long end = Math.min(endOffset, now.endOffset());
-                return offset >= end ? Optional.empty() : Optional.of(find(now, offset, end, maxBytes, abortedIn));
+            Optional<Found> found = read(snapshot -> {
+                requireNotDeleted(snapshot, offset);
+                long end = Math.min(endOffset, snapshot.endOffset());
+                return offset >= end ? Optional.empty() : Optional.of(find(snapshot, offset, end, maxBytes, abortedIn));
             });
             if (found.isEmpty()) {
                 return CommittedBatches.NONE;
@@ -95,7 +95,7 @@ final class LogReader {
             if (range.length() == 0) {
                 return gaps.sizeInBytes() == 0 ? CommittedBatches.NONE : new CommittedBatches(gaps, List.of());
             }
-            if (range.segment().hold()) {
+            if (range.segment().retain()) {
                 StoredBatches slice = new SegmentSlice(range.segment(), range.position(), range.length());
                 return new CommittedBatches(
                         gaps.sizeInBytes() == 0 ? slice : new JoinedBatches(gaps, slice),
@@ -105,26 +105,26 @@ final class LogReader {
     }
 
     /**
-     * Goes on past empty batches, into later segments too. Some clients do not advance on a response without records, and
-     * would ask for the same offset for ever.
+     * Skips empty batches, also across segments. Some clients do not advance on a response without records, and would
+     * fetch the same offset forever.
      */
-    private static Found find(LogView now, long offset, long end, int maxBytes, AbortedIn abortedIn)
+    private static Found find(LogView snapshot, long offset, long end, int maxBytes, AbortedIn abortedIn)
             throws IOException {
         ByteArrayOutputStream gaps = new ByteArrayOutputStream(0);
         long next = offset;
         for (int skipped = 0; ; skipped++) {
             long at = next;
             Segment.Range range = from(
-                    now,
-                    now.segmentOf(at),
+                    snapshot,
+                    snapshot.segmentOf(at),
                     (segment, limit) -> segment.find(at, end, Math.max(0, maxBytes - gaps.size()), limit));
             if (range.gapEnd() < 0 || range.gapEnd() >= end || skipped == MAX_LEADING_EMPTY_BATCHES) {
                 List<AbortedTransaction> aborted = range.length() == 0
                         ? List.of()
-                        : from(now, range.segment(), (segment, limit) -> abortedIn.range(now, range, limit));
+                        : from(snapshot, range.segment(), (segment, limit) -> abortedIn.range(snapshot, range, limit));
                 return new Found(ByteBuffer.wrap(gaps.toByteArray()), range, aborted);
             }
-            gaps.writeBytes(from(now, range.segment(), (segment, limit) -> {
+            gaps.writeBytes(from(snapshot, range.segment(), (segment, limit) -> {
                 byte[] gap = new byte[RecordBatch.HEADER_BYTES];
                 segment.readBytes(ByteBuffer.wrap(gap), range.position());
                 return gap;
@@ -135,25 +135,27 @@ final class LogReader {
 
     /** See {@link PartitionLog#readExactly}. */
     ByteBuffer readExactly(long baseOffset, int length) throws IOException {
-        return read(now -> {
-            requireHeld(now, baseOffset);
+        return read(snapshot -> {
+            requireNotDeleted(snapshot, baseOffset);
             return from(
-                    now, now.segmentOf(baseOffset), (segment, limit) -> segment.readExactly(baseOffset, length, limit));
+                    snapshot,
+                    snapshot.segmentOf(baseOffset),
+                    (segment, limit) -> segment.readExactly(baseOffset, length, limit));
         });
     }
 
     /** See {@link PartitionLog#pin}. */
     PinnedLog pin(long endOffset) throws IOException {
         while (true) {
-            LogView now = view.get();
+            LogView snapshot = view.get();
             if (closed.getAsBoolean()) {
                 throw new LogClosedException(directory, null);
             }
-            if (endOffset < now.startOffset() || endOffset > now.endOffset()) {
-                throw new IllegalArgumentException("offset " + endOffset + " is not in " + now.startOffset() + ".."
-                        + now.endOffset() + " of " + directory);
+            if (endOffset < snapshot.startOffset() || endOffset > snapshot.endOffset()) {
+                throw new IllegalArgumentException("offset " + endOffset + " is not in " + snapshot.startOffset() + ".."
+                        + snapshot.endOffset() + " of " + directory);
             }
-            PinnedLog pinned = PinnedLog.of(now, endOffset);
+            PinnedLog pinned = PinnedLog.of(snapshot, endOffset);
             if (pinned != null) {
                 return pinned;
             }
@@ -170,11 +172,11 @@ final class LogReader {
     /** See {@link PartitionLog#offsetForTime(long, long, long)}. */
     Optional<FoundOffset> offsetForTime(long timestampMs, long fromOffset, long endOffset) throws IOException {
         TimeSearch search = new TimeSearch(timestampMs, fromOffset, endOffset);
-        return read(now -> {
-            for (Segment segment : now.segments()
-                    .subList(now.indexOf(fromOffset), now.segments().size())) {
+        return read(snapshot -> {
+            for (Segment segment : snapshot.segments()
+                    .subList(snapshot.indexOf(fromOffset), snapshot.segments().size())) {
                 if (segment.maxTimestamp() >= timestampMs) {
-                    Optional<FoundOffset> found = from(now, segment, search::in);
+                    Optional<FoundOffset> found = from(snapshot, segment, search::in);
                     if (found.isPresent()) {
                         return found;
                     }
@@ -184,14 +186,14 @@ final class LogReader {
         });
     }
 
-    private static void requireHeld(LogView now, long offset) throws OffsetDeletedException {
-        if (offset < now.startOffset()) {
-            throw new OffsetDeletedException(now.segments().get(0).path(), offset, now.startOffset());
+    private static void requireNotDeleted(LogView snapshot, long offset) throws OffsetDeletedException {
+        if (offset < snapshot.startOffset()) {
+            throw new OffsetDeletedException(snapshot.segments().get(0).path(), offset, snapshot.startOffset());
         }
     }
 
     private interface Reading<T> {
-        T in(LogView now) throws IOException;
+        T in(LogView snapshot) throws IOException;
     }
 
     private interface SegmentReading<T> {
@@ -203,10 +205,10 @@ final class LogReader {
      */
     private <T> T read(Reading<T> work) throws IOException {
         while (true) {
-            LogView now = view.get();
+            LogView snapshot = view.get();
             try {
-                T result = work.in(now);
-                if (now.truncations() == view.get().truncations()) {
+                T result = work.in(snapshot);
+                if (snapshot.truncations() == view.get().truncations()) {
                     return result;
                 }
             } catch (SegmentGoneException e) {
@@ -214,19 +216,19 @@ final class LogReader {
                     throw new LogClosedException(directory, e);
                 }
             } catch (IOException | RuntimeException e) {
-                if (now.truncations() == view.get().truncations()) {
+                if (snapshot.truncations() == view.get().truncations()) {
                     throw e;
                 }
             }
         }
     }
 
-    private static <T> T from(LogView now, Segment segment, SegmentReading<T> work) throws IOException {
-        if (!segment.hold()) {
+    private static <T> T from(LogView snapshot, Segment segment, SegmentReading<T> work) throws IOException {
+        if (!segment.retain()) {
             throw new SegmentGoneException(segment.path());
         }
         try {
-            return work.in(segment, now.limitOf(segment));
+            return work.in(segment, snapshot.limitOf(segment));
         } finally {
             segment.release();
         }

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Opens the files of a log after a stop or a crash, and repairs them.
  *
- * <p>Sealed segments were forced before the next one was created: their headers must lead from the last index entry to
- * the end of the file and to the next segment's base offset. Only the last segment may have a torn tail, so each of its
- * batches that is not known to be durable is read and checked against its CRC.
+ * <p>Sealed segments were forced before the next one was created, so only the headers after the last index entry are
+ * checked, and they must end at the next segment's base offset. Only the last segment may have a torn tail, so each of
+ * its batches that is not known to be durable is read and checked against its CRC.
  *
  * <p>Confined to one thread.
  */
@@ -24,7 +24,7 @@ final class LogRecovery {
     private final Disk disk;
     private final Path directory;
     private final LogSettings settings;
-    private final long mayBeginAt;
+    private final long checkpointStartOffset;
     private final long durableBelow;
     private final FirstSegment firstSegment;
     private final List<Path> rebuiltIndexes = new ArrayList<>();
@@ -38,7 +38,7 @@ final class LogRecovery {
         this.disk = disk;
         this.directory = directory;
         this.settings = settings;
-        this.mayBeginAt = known.startOffset();
+        this.checkpointStartOffset = known.startOffset();
         this.durableBelow = known.endOffset();
         this.firstSegment = new FirstSegment(disk, directory);
     }
@@ -84,9 +84,9 @@ final class LogRecovery {
         return new RecoveryReport(Optional.ofNullable(tailCut), rebuiltIndexes, removedFiles);
     }
 
-    /** If the first segment is missing, the others are still contiguous; only this check finds it. */
+    /** Detects a missing first segment, which leaves no gap between the others. */
     private void requireFirst(long expected, long found) throws CorruptLogException {
-        if (found > Math.max(expected, mayBeginAt)) {
+        if (found > Math.max(expected, checkpointStartOffset)) {
             throw new CorruptLogException(
                     new SegmentFiles(directory, expected).log(),
                     0,
@@ -153,10 +153,10 @@ final class LogRecovery {
             int size = sizeOf(file, files.log());
             Optional<SegmentIndexes> loaded =
                     SegmentIndexes.load(disk, files, size, nextBase, settings.indexIntervalBytes(), names);
-            boolean right = loaded.isPresent()
-                    && leadsToEnd(loaded.get(), file, files, size, nextBase)
-                    && new Segment(files, file, loaded.get(), size).largestTimestampIsThere(size);
-            SegmentIndexes indexes = right ? loaded.get() : rebuild(file, files, size, nextBase);
+            boolean valid = loaded.isPresent()
+                    && indexMatchesTail(loaded.get(), file, files, size, nextBase)
+                    && new Segment(files, file, loaded.get(), size).containsMaxTimestamp(size);
+            SegmentIndexes indexes = valid ? loaded.get() : rebuild(file, files, size, nextBase);
             segments.add(new Segment(files, file, indexes, size));
         } catch (IOException | RuntimeException e) {
             file.close();
@@ -165,10 +165,10 @@ final class LogRecovery {
     }
 
     /**
-     * Whether the last index entry points at a batch from which headers lead to the end, and no timestamp after it is
-     * larger than the index says.
+     * Whether the batches from the last index entry on end exactly at the end of the file, and none has a larger
+     * timestamp than the index.
      */
-    private static boolean leadsToEnd(
+    private static boolean indexMatchesTail(
             SegmentIndexes indexes, DiskFile file, SegmentFiles files, int size, long nextBase) throws IOException {
         BatchCursor cursor =
                 new BatchCursor(file, files.log(), indexes.lastPosition(), size, BatchCursor.STEP_WINDOW_BYTES);
@@ -178,7 +178,7 @@ final class LogRecovery {
                 timesCovered &= cursor.header().maxTimestamp() <= indexes.maxTimestamp();
             }
         } catch (CorruptLogException e) {
-            // The index may be wrong; a scan from the first batch tells.
+            // The index may be wrong. The caller scans from the first batch.
             return false;
         }
         return timesCovered && cursor.nextOffset() == nextBase;
@@ -208,35 +208,36 @@ final class LogRecovery {
     }
 
     /** The part of a segment that is known to be durable, with its indexes. */
-    private record Known(SegmentIndexes indexes, int bytes, long endOffset) {}
+    private record DurablePrefix(SegmentIndexes indexes, int bytes, long endOffset) {}
 
     private void openLast(SegmentFiles files, List<String> names) throws IOException {
         DiskFile file = disk.open(files.log());
         try {
             int size = sizeOf(file, files.log());
-            Optional<Known> durable = known(file, files, size, names);
-            Known known = durable.isPresent() ? durable.get() : new Known(emptyIndexes(files), 0, files.baseOffset());
+            Optional<DurablePrefix> durable = durablePrefix(file, files, size, names);
+            DurablePrefix known =
+                    durable.isPresent() ? durable.get() : new DurablePrefix(emptyIndexes(files), 0, files.baseOffset());
             SegmentIndexes indexes = known.indexes();
             BatchCursor cursor = new BatchCursor(file, files.log(), known.bytes(), size, BatchCursor.SCAN_WINDOW_BYTES);
-            int goodBytes = known.bytes();
+            int validBytes = known.bytes();
             endOffset = known.endOffset();
             try {
                 while (cursor.next()) {
                     requireFollows(cursor, files);
                     cursor.requireCrc();
                     indexes.add(cursor.span(), cursor.position());
-                    goodBytes = cursor.position() + cursor.header().sizeInBytes();
+                    validBytes = cursor.position() + cursor.header().sizeInBytes();
                     endOffset = cursor.nextOffset();
                 }
             } catch (CorruptLogException e) {
-                requireDurable(files, goodBytes, e.reason());
-                tailCut = new TailCut(files.log(), goodBytes, size - goodBytes, e.reason());
-                file.truncate(goodBytes);
+                requireDurable(files, validBytes, e.reason());
+                tailCut = new TailCut(files.log(), validBytes, size - validBytes, e.reason());
+                file.truncate(validBytes);
             }
-            requireDurable(files, goodBytes, "the file ends here");
+            requireDurable(files, validBytes, "the file ends here");
             // After a process was killed, its last writes may still be only in the page cache.
             file.force();
-            segments.add(new Segment(files, file, indexes, goodBytes));
+            segments.add(new Segment(files, file, indexes, validBytes));
         } catch (IOException | RuntimeException e) {
             file.close();
             throw e;
@@ -244,9 +245,10 @@ final class LogRecovery {
     }
 
     /**
-     * Empty if the indexes do not lead to a batch that ends at the end of the durable part: then everything is read.
+     * The durable prefix of the segment. Empty if the indexes do not locate its end; the whole segment is then scanned.
      */
-    private Optional<Known> known(DiskFile file, SegmentFiles files, int size, List<String> names) throws IOException {
+    private Optional<DurablePrefix> durablePrefix(DiskFile file, SegmentFiles files, int size, List<String> names)
+            throws IOException {
         if (durableBelow <= files.baseOffset()) {
             return Optional.empty();
         }
@@ -267,23 +269,21 @@ final class LogRecovery {
                     bytes,
                     durableBelow,
                     from -> new BatchCursor(file, files.log(), from, bytes, BatchCursor.STEP_WINDOW_BYTES));
-            return new Segment(files, file, indexes, bytes).largestTimestampIsThere(bytes)
-                    ? Optional.of(new Known(indexes, bytes, durableBelow))
+            return new Segment(files, file, indexes, bytes).containsMaxTimestamp(bytes)
+                    ? Optional.of(new DurablePrefix(indexes, bytes, durableBelow))
                     : Optional.empty();
         } catch (CorruptLogException e) {
-            // The index may be wrong; a scan from the first batch tells.
+            // The index may be wrong. The caller scans from the first batch.
             return Optional.empty();
         }
     }
 
-    /**
-     * What was forced to disk cannot be a torn tail: it must not be cut off, and a shorter log must not be accepted.
-     */
-    private void requireDurable(SegmentFiles files, int goodBytes, String reason) throws CorruptLogException {
+    /** Forced data cannot be a torn tail, so a log that ends below the checkpoint is corrupt. */
+    private void requireDurable(SegmentFiles files, int validBytes, String reason) throws CorruptLogException {
         if (endOffset < durableBelow) {
             throw new CorruptLogException(
                     files.log(),
-                    goodBytes,
+                    validBytes,
                     reason + "; the log reaches to offset " + endOffset + ", but had been durable up to "
                             + durableBelow);
         }
@@ -294,8 +294,8 @@ final class LogRecovery {
             throw new CorruptLogException(
                     files.log(),
                     cursor.position(),
-                    "a batch with base offset " + cursor.header().baseOffset() + " stands where offset " + endOffset
-                            + " must follow");
+                    "a batch with base offset " + cursor.header().baseOffset() + " was found where offset " + endOffset
+                            + " is expected");
         }
     }
 

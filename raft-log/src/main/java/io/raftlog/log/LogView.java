@@ -78,8 +78,8 @@ record LogView(List<Segment> segments, int activeBytes, long endOffset, long tru
         return index + 1 < segments.size() ? segments.get(index + 1).baseOffset() : endOffset;
     }
 
-    /** Whether these segments are all here, contiguous and sealed. */
-    boolean holdsSealed(List<Segment> sealed) {
+    /** Whether the view contains all these segments, contiguous and sealed. */
+    boolean containsSealed(List<Segment> sealed) {
         int first = segments.indexOf(sealed.get(0));
         return first >= 0
                 && first + sealed.size() < segments.size()
@@ -105,7 +105,7 @@ record LogView(List<Segment> segments, int activeBytes, long endOffset, long tru
     }
 
     LogView replaced(List<Segment> sealed, Segment cleaned) {
-        if (!holdsSealed(sealed)) {
+        if (!containsSealed(sealed)) {
             throw new IllegalStateException(sealed.get(0).path() + " was truncated while it was cleaned");
         }
         List<Segment> others = new ArrayList<>(segments);

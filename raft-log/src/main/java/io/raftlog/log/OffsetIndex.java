@@ -62,7 +62,7 @@ final class OffsetIndex {
         count = at / 2 + 1;
     }
 
-    /** Where to start the search for the batch that contains {@code offset}: at it or shortly before it. */
+    /** The position of the batch that contains {@code offset}, or of a batch shortly before it. */
     int floorPosition(long offset) {
         int low = 0;
         int high = count;

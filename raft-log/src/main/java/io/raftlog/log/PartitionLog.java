@@ -29,7 +29,7 @@ public final class PartitionLog implements Closeable {
     private volatile LogSettings settings;
     private volatile LogView view;
     private volatile long durableEndOffset;
-    /** Whether appended bytes are not forced yet. Only the writer uses it. */
+    /** Whether there are appended bytes that are not forced yet. Used only by the writer. */
     private boolean dirty;
 
     private PartitionLog(Disk disk, Path directory, LogSettings settings, LogView view, RecoveryReport recovery) {
@@ -118,25 +118,25 @@ public final class PartitionLog implements Closeable {
             }
             view.active().append(run.spans(), run.bytes());
             dirty = true;
-            publish(now -> now.appended(run.sizeBytes(), run.endOffset()));
+            publish(current -> current.appended(run.sizeBytes(), run.endOffset()));
         });
     }
 
     /** Whether these batches may go to the active segment. An empty segment takes batches of any size. */
     private boolean fitsActive(BatchRun run) {
-        LogView now = view;
-        return now.activeBytes() == 0
-                || ((long) now.activeBytes() + run.sizeBytes() <= settings.segmentBytes()
-                        && run.endOffset() - now.active().baseOffset() <= Integer.MAX_VALUE);
+        LogView current = view;
+        return current.activeBytes() == 0
+                || ((long) current.activeBytes() + run.sizeBytes() <= settings.segmentBytes()
+                        && run.endOffset() - current.active().baseOffset() <= Integer.MAX_VALUE);
     }
 
     /** Forces the old file before the new one is created: recovery relies on sealed segments being complete. */
     private void rollActive() throws IOException {
-        LogView now = view;
-        now.active().seal(disk);
-        durableEndOffset = now.endOffset();
+        LogView current = view;
+        current.active().seal(disk);
+        durableEndOffset = current.endOffset();
         dirty = false;
-        Segment next = LogRecovery.newSegment(disk, new SegmentFiles(directory, now.endOffset()), settings);
+        Segment next = LogRecovery.newSegment(disk, new SegmentFiles(directory, current.endOffset()), settings);
         disk.syncDirectory(directory);
         publish(before -> before.rolled(next));
     }
@@ -182,7 +182,7 @@ public final class PartitionLog implements Closeable {
      */
     public void saveIndexesBelow(long offset) throws IOException {
         Segment active = view.active();
-        if (active.baseOffset() < offset && active.hold()) {
+        if (active.baseOffset() < offset && active.retain()) {
             try {
                 active.saveIndexesBelow(offset, disk);
             } finally {
@@ -206,14 +206,14 @@ public final class PartitionLog implements Closeable {
     }
 
     private void truncate(long offset) throws IOException {
-        LogView now = view;
-        if (offset < now.startOffset()) {
+        LogView current = view;
+        if (offset < current.startOffset()) {
             throw new IllegalArgumentException(
-                    "cannot truncate to offset " + offset + ", " + directory + " begins at " + now.startOffset());
+                    "cannot truncate to offset " + offset + ", " + directory + " begins at " + current.startOffset());
         }
-        int kept = now.indexOf(offset);
-        Segment last = now.segments().get(kept);
-        int position = last.boundary(offset, now.limitOf(last));
+        int kept = current.indexOf(offset);
+        Segment last = current.segments().get(kept);
+        int position = last.boundary(offset, current.limitOf(last));
         if (position < 0) {
             throw new IllegalArgumentException(
                     "cannot truncate to offset " + offset + ", it lies inside a batch of " + last.path());
@@ -221,8 +221,8 @@ public final class PartitionLog implements Closeable {
         access.write(() -> {
             // Published before the bytes change, so that a reader that began earlier sees that it must read again.
             publish(before -> before.truncated(last, position, offset));
-            for (int i = now.segments().size() - 1; i > kept; i--) {
-                delete(now.segments().get(i));
+            for (int i = current.segments().size() - 1; i > kept; i--) {
+                delete(current.segments().get(i));
             }
             deleteIndexes(last.files());
             durableEndOffset = Math.min(durableEndOffset, offset);
@@ -233,7 +233,7 @@ public final class PartitionLog implements Closeable {
 
     /** Deletes the segments that lie wholly below {@code offset}, but never the active one. */
     public void deleteBefore(long offset) throws IOException {
-        access.keepUp(() -> {
+        access.maintain(() -> {
             long newFirst = view.segmentOf(offset).baseOffset();
             if (newFirst <= view.startOffset()) {
                 return;
@@ -242,7 +242,7 @@ public final class PartitionLog implements Closeable {
             new FirstSegment(disk, directory).write(newFirst);
             while (view.segments().size() > 1 && view.segments().get(1).baseOffset() <= newFirst) {
                 Segment first = view.segments().get(0);
-                publish(now -> now.without(first));
+                publish(current -> current.without(first));
                 delete(first);
             }
         });
@@ -250,11 +250,11 @@ public final class PartitionLog implements Closeable {
 
     /** The aborted transactions with records below an offset, which is at most the last stable offset. */
     public List<AbortedTransaction> abortedBelow(long offset) {
-        LogView now = view;
-        return now.abortedIn(now.startOffset(), offset);
+        LogView current = view;
+        return current.abortedIn(current.startOffset(), offset);
     }
 
-    /** A snapshot of the log for compaction; the log goes on changing. */
+    /** A snapshot of the log for compaction. The log may change afterwards. */
     public LogView view() {
         return view;
     }
@@ -275,14 +275,14 @@ public final class PartitionLog implements Closeable {
      */
     public boolean replace(List<Segment> sealed, Segment cleaned) throws IOException {
         boolean[] replaced = new boolean[1];
-        access.keepUp(() -> {
-            if (!view.holdsSealed(sealed)) {
+        access.maintain(() -> {
+            if (!view.containsSealed(sealed)) {
                 return;
             }
             SegmentSwap swap = new SegmentSwap(disk, cleaned.files());
             swap.begin();
             swap.finish(sealed.stream().map(Segment::baseOffset).toList());
-            publish(now -> now.replaced(sealed, cleaned));
+            publish(current -> current.replaced(sealed, cleaned));
             cleaned.saveIndexes(disk);
             disk.syncDirectory(directory);
             for (Segment old : sealed) {
@@ -294,7 +294,7 @@ public final class PartitionLog implements Closeable {
     }
 
     /**
-     * Unlinks a segment's files at once; readers keep the open file. The directory is synced after each segment: if a
+     * Unlinks a segment's files at once; readers keep their open file. The directory is synced after each segment: if a
      * crash undid only some deletions, the log would have a gap.
      */
     private void delete(Segment segment) throws IOException {
@@ -305,16 +305,16 @@ public final class PartitionLog implements Closeable {
         segment.release();
     }
 
-    /** Not that of aborted transactions: if only it were gone after a crash, their records would count as committed. */
+    /** Keeps the transaction index: if only it were missing after a crash, aborted records would count as committed. */
     private void deleteIndexes(SegmentFiles files) throws IOException {
         disk.delete(files.offsetIndex());
         disk.delete(files.timeIndex());
     }
 
     /**
-     * Finds whole batches. The first contains {@code offset}, and none reaches beyond {@code endOffset}. At least one batch
-     * with records if there is one, even beyond {@code maxBytes}; those with records are all of one segment. Only for
-     * offsets that are never truncated; the caller closes the result.
+     * Finds whole batches. The first contains {@code offset}, and none reaches beyond {@code endOffset}. The result has
+     * at least one batch with records if there is one, even if it exceeds {@code maxBytes}. All batches with records
+     * are from one segment. The offsets must be committed, and the caller closes the result.
      *
      * @throws OffsetDeletedException if {@code offset} lies below the start
      */
@@ -343,7 +343,7 @@ public final class PartitionLog implements Closeable {
 
     /**
      * Keeps everything below {@code endOffset} readable until the result is closed, even if segments are deleted or
-     * replaced. Only for offsets that are never truncated.
+     * replaced. The offsets must be committed.
      *
      * @throws IllegalArgumentException if {@code endOffset} lies inside a batch or beyond the end
      */
@@ -385,7 +385,7 @@ public final class PartitionLog implements Closeable {
         }
     }
 
-    /** Whether the log takes no more changes. */
+    /** Whether the log was closed. */
     public boolean isClosed() {
         return access.isClosed();
     }

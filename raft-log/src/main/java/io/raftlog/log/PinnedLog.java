@@ -31,9 +31,9 @@ public final class PinnedLog implements Closeable {
         this.parts = parts;
     }
 
-    /** Null if a segment was deleted or replaced meanwhile: the caller tries again with a new view. */
+    /** Returns null if a segment was deleted or replaced concurrently. The caller then retries with a new view. */
     static @Nullable PinnedLog of(LogView view, long endOffset) throws IOException {
-        List<Segment> held = new ArrayList<>();
+        List<Segment> retained = new ArrayList<>();
         List<Part> parts = new ArrayList<>();
         boolean complete = false;
         try {
@@ -41,17 +41,17 @@ public final class PinnedLog implements Closeable {
                 if (segment.baseOffset() > endOffset) {
                     break;
                 }
-                if (!segment.hold()) {
+                if (!segment.retain()) {
                     return null;
                 }
-                held.add(segment);
+                retained.add(segment);
                 parts.add(new Part(String.valueOf(segment.path().getFileName()), sizeBelow(view, segment, endOffset)));
             }
             complete = true;
-            return new PinnedLog(List.copyOf(held), List.copyOf(parts));
+            return new PinnedLog(List.copyOf(retained), List.copyOf(parts));
         } finally {
             if (!complete) {
-                release(held);
+                release(retained);
             }
         }
     }
@@ -68,7 +68,7 @@ public final class PinnedLog implements Closeable {
         return size;
     }
 
-    /** In order; the last may be empty. */
+    /** The segments in offset order. The last may be empty. */
     public List<Part> parts() {
         return parts;
     }
@@ -86,14 +86,14 @@ public final class PinnedLog implements Closeable {
     /**
      * Reads everything. Checks each batch against its CRC, and the index of aborted transactions against the markers.
      *
-     * @param pace asked before each batch is read; the scan ends once it returns false
+     * @param throttle called before each batch is read; the scan ends once it returns false
      * @return whether everything was read
      * @throws CorruptLogException if a batch or that index is damaged
      */
-    public boolean verify(IoThrottle pace) throws IOException {
+    public boolean verify(IoThrottle throttle) throws IOException {
         for (int i = 0; i < segments.size(); i++) {
             if (parts.get(i).sizeBytes() > 0
-                    && !segments.get(i).verify(parts.get(i).sizeBytes(), pace)) {
+                    && !segments.get(i).verify(parts.get(i).sizeBytes(), throttle)) {
                 return false;
             }
         }

@@ -13,7 +13,7 @@ import java.util.List;
  * @param maxAheadMs timestamps further in the future are ignored: they would keep everything until then
  */
 public record RetentionPolicy(long retentionMs, long retentionBytes, long maxAheadMs) {
-    public static final long FOR_EVER = -1;
+    public static final long UNLIMITED = -1;
 
     /** Accepts all timestamps. */
     public RetentionPolicy(long retentionMs, long retentionBytes) {
@@ -21,14 +21,14 @@ public record RetentionPolicy(long retentionMs, long retentionBytes, long maxAhe
     }
 
     public RetentionPolicy {
-        if (retentionMs < FOR_EVER || retentionBytes < FOR_EVER) {
+        if (retentionMs < UNLIMITED || retentionBytes < UNLIMITED) {
             throw new IllegalArgumentException(
-                    "retention of " + retentionMs + " ms and " + retentionBytes + " bytes: -1 is the least");
+                    "retention of " + retentionMs + " ms and " + retentionBytes + " bytes: the minimum is -1");
         }
     }
 
     /**
-     * The log start offset that the policy asks for: the base offset of a segment, the end of the log, or the present
+     * The log start offset that the policy requires: the base offset of a segment, the end of the log, or the current
      * start. Never beyond {@code highWatermark}.
      *
      * @param segments all segments of the log, in order
@@ -46,18 +46,18 @@ public record RetentionPolicy(long retentionMs, long retentionBytes, long maxAhe
                 logStartOffset, Math.max(startByAge(committed, nowMs), startBySize(committed, size - retentionBytes)));
     }
 
-    boolean believes(long timestamp, long nowMs) {
+    boolean isPlausible(long timestamp, long nowMs) {
         return timestamp != TimeIndex.NO_TIMESTAMP && timestamp - nowMs <= maxAheadMs;
     }
 
     /** A segment without a usable timestamp is deleted together with the next one. */
     private long startByAge(List<SegmentInfo> segments, long nowMs) {
         long start = 0;
-        if (retentionMs == FOR_EVER) {
+        if (retentionMs == UNLIMITED) {
             return start;
         }
         for (SegmentInfo segment : segments) {
-            if (believes(segment.maxTimestamp(), nowMs)) {
+            if (isPlausible(segment.maxTimestamp(), nowMs)) {
                 if (nowMs - segment.maxTimestamp() <= retentionMs) {
                     break;
                 }
@@ -69,7 +69,7 @@ public record RetentionPolicy(long retentionMs, long retentionBytes, long maxAhe
 
     private long startBySize(List<SegmentInfo> segments, long excessBytes) {
         long start = 0;
-        if (retentionBytes == FOR_EVER) {
+        if (retentionBytes == UNLIMITED) {
             return start;
         }
         long excess = excessBytes;

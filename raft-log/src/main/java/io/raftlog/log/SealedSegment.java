@@ -34,7 +34,7 @@ public record SealedSegment(Segment segment, long nextOffset) {
         for (SealedSegment next : segments) {
             if (!group.isEmpty()
                     && (bytes + next.sizeBytes() > maxBytes
-                            // Index entries store offsets relative to the base in 32 bits.
+                            // Index entries store offsets relative to the base offset, in 32 bits.
                             || next.nextOffset() - group.get(0).baseOffset() > Integer.MAX_VALUE)) {
                 groups.add(group);
                 group = new ArrayList<>();
@@ -59,7 +59,7 @@ public record SealedSegment(Segment segment, long nextOffset) {
 
     /** Runs {@code work} while the file is kept open. */
     public <T> T open(Work<T> work) throws IOException {
-        if (!segment.hold()) {
+        if (!segment.retain()) {
             throw new CleaningStoppedException(segment.path() + " was deleted while it was cleaned");
         }
         try {

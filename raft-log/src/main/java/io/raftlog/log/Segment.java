@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 /**
  * One log file with its indexes.
  *
- * <p>One writer, any number of readers. A reader first calls {@link #hold}: the file then stays open, even if deleted,
+ * <p>One writer, any number of readers. A reader first calls {@link #retain}: the file then stays open, even if deleted,
  * until the log and the last reader have released it. Readers pass the {@code limit} up to which bytes are valid.
  */
 public final class Segment {
@@ -31,7 +31,7 @@ public final class Segment {
     private volatile long firstTimestamp = UNKNOWN;
 
     // Reference count: one for the log and one for each reader.
-    private final AtomicInteger holders = new AtomicInteger(1);
+    private final AtomicInteger refCount = new AtomicInteger(1);
 
     public Segment(SegmentFiles files, DiskFile file, SegmentIndexes indexes, int sizeBytes) throws IOException {
         this.files = files;
@@ -53,7 +53,7 @@ public final class Segment {
         return files;
     }
 
-    /** Size of its batches. */
+    /** Total size of the segment's batches. */
     public int sizeBytes() {
         return sizeBytes;
     }
@@ -64,25 +64,25 @@ public final class Segment {
     }
 
     /** Keeps the file open for a reader; false if the log has already released the segment. */
-    boolean hold() {
-        int seen = holders.get();
-        while (seen > 0) {
-            if (holders.compareAndSet(seen, seen + 1)) {
+    boolean retain() {
+        int count = refCount.get();
+        while (count > 0) {
+            if (refCount.compareAndSet(count, count + 1)) {
                 return true;
             }
-            seen = holders.get();
+            count = refCount.get();
         }
         return false;
     }
 
-    /** Ends a {@link #hold}, or the log's own reference. The last call closes the file. */
+    /** Ends a {@link #retain}, or the log's own reference. The last call closes the file. */
     void release() throws IOException {
-        if (holders.decrementAndGet() == 0) {
+        if (refCount.decrementAndGet() == 0) {
             file.close();
         }
     }
 
-    // For the writer.
+    // Called by the writer.
 
     void append(List<BatchSpan> spans, List<ByteBuffer> bytes) throws IOException {
         int position = sizeBytes;
@@ -119,14 +119,14 @@ public final class Segment {
         firstTimestamp = UNKNOWN;
     }
 
-    // For any thread.
+    // Called by any thread.
 
     /** Writes the index entries of batches that end at or below an offset. Nothing below it is ever truncated. */
     void saveIndexesBelow(long offset, Disk disk) throws IOException {
         indexes.saveBelow(offset, disk, files);
     }
 
-    // For readers.
+    // Called by readers.
 
     /** See {@link TransactionIndex#overlapping}; needs no open file. */
     boolean abortedIn(long from, long to, Consumer<AbortedTransaction> found) {
@@ -176,33 +176,35 @@ public final class Segment {
                 return new Range(this, 0, 0, -1);
             }
             int from = first.position();
-            int most = (int) Math.min(limit, (long) from + maxBytes);
+            int maxEnd = (int) Math.min(limit, (long) from + maxBytes);
             long gapEnd = first.header().sizeInBytes() == RecordBatch.HEADER_BYTES ? first.nextOffset() : -1;
-            return new Range(this, from, lastEnd(first, endOffset, most, limit) - from, gapEnd);
+            return new Range(this, from, lastEnd(first, endOffset, maxEnd, limit) - from, gapEnd);
         });
     }
 
-    /** Where the last batch ends that lies within both limits, or else the one at which {@code first} stands. */
-    private int lastEnd(BatchCursor first, long endOffset, int most, int limit) throws IOException {
+    /**
+     * The end position of the last batch within both limits, but at least that of the current batch of {@code first}.
+     */
+    private int lastEnd(BatchCursor first, long endOffset, int maxEnd, int limit) throws IOException {
         int firstEnd = first.position() + first.header().sizeInBytes();
-        int near = indexes.floorPosition(endOffset, most);
+        int near = indexes.floorPosition(endOffset, maxEnd);
         if (near > firstEnd) {
             BatchCursor cursor = cursor(near, limit);
             // As in walk: the index may be wrong.
             if (cursor.beginsBy(endOffset)) {
-                return lastEnd(cursor, near, endOffset, most);
+                return lastEnd(cursor, near, endOffset, maxEnd);
             }
         }
-        return lastEnd(first, firstEnd, endOffset, most);
+        return lastEnd(first, firstEnd, endOffset, maxEnd);
     }
 
-    /** Ends at damage, too: the next read begins there and reports it. */
-    private static int lastEnd(BatchCursor cursor, int from, long endOffset, int most) throws IOException {
+    /** Stops at a damaged batch. The next read begins there and reports it. */
+    private static int lastEnd(BatchCursor cursor, int from, long endOffset, int maxEnd) throws IOException {
         int end = from;
         try {
-            while (end < most && cursor.next() && cursor.nextOffset() <= endOffset) {
+            while (end < maxEnd && cursor.next() && cursor.nextOffset() <= endOffset) {
                 int next = cursor.position() + cursor.header().sizeInBytes();
-                if (next > most) {
+                if (next > maxEnd) {
                     break;
                 }
                 end = next;
@@ -258,8 +260,8 @@ public final class Segment {
     }
 
     /**
-     * Largest timestamp of the first batch; {@link TimeIndex#NO_TIMESTAMP} if there is no batch. If it has no timestamp,
-     * the time of the last write when this was first asked.
+     * Largest timestamp of the first batch; {@link TimeIndex#NO_TIMESTAMP} if there is no batch. If it has no
+     * timestamp, the time of the last write at the first call.
      */
     long firstTimeMs(Disk disk, int limit) throws IOException {
         if (firstTimestamp == UNKNOWN && limit > 0) {
@@ -278,11 +280,11 @@ public final class Segment {
     }
 
     /** See {@link PinnedLog#verify}. There must be a batch below the limit. */
-    boolean verify(int limit, IoThrottle pace) throws IOException {
+    boolean verify(int limit, IoThrottle throttle) throws IOException {
         BatchCursor cursor = scanFrom(baseOffset(), limit);
         TransactionIndex markers = new TransactionIndex();
         while (cursor.next()) {
-            if (!pace.acquire(cursor.header().sizeInBytes())) {
+            if (!throttle.acquire(cursor.header().sizeInBytes())) {
                 return false;
             }
             cursor.requireCrc();
@@ -299,7 +301,7 @@ public final class Segment {
         return true;
     }
 
-    /** Runs with a cursor that is positioned before a batch. */
+    /** An action on a cursor that is positioned before a batch. */
     interface Walk<T> {
         T on(BatchCursor cursor) throws IOException;
     }
@@ -317,7 +319,7 @@ public final class Segment {
                     return walk.on(cursor);
                 }
             } catch (CorruptLogException e) {
-                // The index may be wrong; a scan from the first batch tells.
+                // The index may be wrong, so scan from the first batch.
             }
         }
         return walk.on(cursor(0, limit));
@@ -333,17 +335,17 @@ public final class Segment {
      */
     <T> T walkFromTime(long timestamp, long fromOffset, int limit, Walk<T> walk) throws IOException {
         Optional<TimeIndex.Entry> older = indexes.lastOlderThan(timestamp);
-        boolean skip = older.isPresent() && isThere(older.get(), limit);
+        boolean skip = older.isPresent() && matchesLog(older.get(), limit);
         return walk(skip ? Math.max(fromOffset, older.get().offset() + 1) : fromOffset, limit, walk);
     }
 
-    /** Whether some batch really has the largest timestamp of the index: retention relies on it. */
-    boolean largestTimestampIsThere(int limit) throws IOException {
+    /** Whether a batch has the largest timestamp that the index claims. Retention relies on it. */
+    boolean containsMaxTimestamp(int limit) throws IOException {
         Optional<TimeIndex.Entry> last = indexes.lastOlderThan(Long.MAX_VALUE);
-        return last.isEmpty() || isThere(last.get(), limit);
+        return last.isEmpty() || matchesLog(last.get(), limit);
     }
 
-    private boolean isThere(TimeIndex.Entry entry, int limit) throws IOException {
+    private boolean matchesLog(TimeIndex.Entry entry, int limit) throws IOException {
         return walk(
                 entry.offset(),
                 limit,

@@ -13,8 +13,8 @@ import java.util.function.Consumer;
  * A segment's indexes. They are kept in memory; the files are written when the segment is sealed or closed and, up to
  * the checkpoint's offset, at each checkpoint. Each file is written under a temporary name first.
  *
- * <p>The index of aborted transactions gets a file only if there are any. It is durable before the other two are
- * written, and deleted only with its segment: if these are there and it is not, no transaction was aborted.
+ * <p>The index of aborted transactions gets a file only if there are any. That file is durable before the other two are
+ * written, and is deleted only with its segment. So if the other two exist without it, no transaction was aborted.
  *
  * <p>One writer, any number of readers.
  */
@@ -26,9 +26,9 @@ public final class SegmentIndexes {
     private int bytesSinceEntry;
     private volatile long maxTimestamp;
     private long maxTimestampOffset;
-    /** The files are complete; guarded by this. */
+    /** Whether the complete files were written. Guarded by this. */
     private boolean saved;
-    /** There may be a file with aborted transactions; guarded by this. */
+    /** Whether a transaction index file may exist. Guarded by this. */
     private boolean transactionsSaved;
 
     /** Indexes of a segment without batches. */
@@ -127,7 +127,7 @@ public final class SegmentIndexes {
         return offsets.floorPosition(offset);
     }
 
-    /** A position from which the batches that end at or below two limits can be followed to the last of them. */
+    /** A position at or before the last batch that ends within both limits. */
     int floorPosition(long endOffset, int endPosition) {
         return Math.min(offsets.floorPosition(endOffset), offsets.lastPositionBefore(endPosition));
     }

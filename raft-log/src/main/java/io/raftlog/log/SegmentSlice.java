@@ -5,14 +5,14 @@ import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Batches in a segment file, which is held until this is closed. */
+/** Batches in a segment file, which stays open until this slice is closed. */
 final class SegmentSlice implements StoredBatches {
     private final Segment segment;
     private final int position;
     private final int length;
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    /** @param segment held by the caller, released by this */
+    /** @param segment retained by the caller; {@link #close} releases it */
     SegmentSlice(Segment segment, int position, int length) {
         this.segment = segment;
         this.position = position;

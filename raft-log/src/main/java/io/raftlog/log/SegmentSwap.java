@@ -19,7 +19,7 @@ import java.util.Collection;
  * @param target file names of the cleaned segment; its base offset is that of the first one it replaces
  */
 record SegmentSwap(Disk disk, SegmentFiles target) {
-    /** Once this is done, the swap is always completed, after a crash too. */
+    /** The commit point: after this, recovery completes an interrupted swap. */
     void begin() throws IOException {
         disk.rename(target.cleaned(), target.swap());
         disk.syncDirectory(target.directory());

@@ -6,8 +6,8 @@ import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 
 /**
- * Whole record batches, most of them in a log's file and not in memory. They never change, and can be read until this is
- * closed, even if the file is deleted or replaced.
+ * Whole record batches, usually backed by a segment file. They never change, and can be read until this is closed, even
+ * if the file is deleted or replaced.
  *
  * <p>Thread-safe.
  */
@@ -27,14 +27,14 @@ public interface StoredBatches extends Closeable {
     /** Fills {@code target} with the first bytes. */
     void read(ByteBuffer target) throws IOException;
 
-    /** Waits for the disk, so that {@link #transferTo} need not. */
+    /** Loads the bytes into the page cache, so that {@link #transferTo} does not wait for the disk. */
     void prefetch() throws IOException;
 
     /**
-     * Sends what follows the first {@code from} bytes, without copying it where the system can do that.
+     * Sends the bytes from position {@code from} on, with zero copy where possible.
      *
-     * @param target takes as much as it can without blocking
-     * @return how many bytes it took
+     * @param target a non-blocking channel
+     * @return the number of bytes sent
      */
     long transferTo(WritableByteChannel target, long from) throws IOException;
 }

@@ -11,14 +11,14 @@ import java.util.function.LongSupplier;
  * <p>Thread-safe.
  */
 public final class Throttle implements IoThrottle {
-    /** Unused rate older than this is lost. */
-    private static final long MOST_SAVED_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    /** Limits the burst after an idle period. */
+    private static final long MAX_BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     /** Shorter waits are added up: threads cannot be woken that precisely. */
-    private static final long LEAST_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long MIN_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final long bytesPerSecond;
     private final LongSupplier nanoTime;
-    /** When everything reserved so far will have been sent, at the rate. */
+    /** The time at which all reserved bytes will have been sent. */
     private long sentAt;
 
     public Throttle(long bytesPerSecond) {
@@ -38,7 +38,7 @@ public final class Throttle implements IoThrottle {
     /** Reserves bytes without waiting; returns the nanoseconds until they may be sent. */
     public synchronized long reserve(long bytes) {
         long now = nanoTime.getAsLong();
-        long due = Math.max(sentAt, now - MOST_SAVED_NANOS);
+        long due = Math.max(sentAt, now - MAX_BURST_NANOS);
         sentAt = due + (long) ((double) bytes * TimeUnit.SECONDS.toNanos(1) / bytesPerSecond);
         return Math.max(0, due - now);
     }
@@ -50,7 +50,7 @@ public final class Throttle implements IoThrottle {
     @Override
     public boolean acquire(long bytes) {
         long nanos = reserve(bytes);
-        if (nanos >= LEAST_WAIT_NANOS) {
+        if (nanos >= MIN_WAIT_NANOS) {
             try {
                 TimeUnit.NANOSECONDS.sleep(nanos);
             } catch (InterruptedException e) {

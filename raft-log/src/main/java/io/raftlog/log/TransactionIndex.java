@@ -62,9 +62,9 @@ final class TransactionIndex {
     }
 
     /**
-     * Passes on the transactions that overlap a range of offsets.
+     * Passes each transaction that overlaps a range of offsets to {@code found}.
      *
-     * @return whether no later segment can have another
+     * @return true if later segments need not be searched
      */
     boolean overlapping(long from, long to, Consumer<AbortedTransaction> found) {
         int entries = count;

@@ -4,10 +4,10 @@ import io.raftlog.protocol.Refusal;
 
 /** Whether a partition's state accepts a batch. */
 sealed interface Admission {
-    /** It is appended at the end of the log. */
+    /** The batch may be appended at the end of the log. */
     record Accepted() implements Admission {}
 
-    /** It was already appended or proposed, with this base offset. */
+    /** The batch was already appended or proposed, with this base offset. */
     record Duplicate(long baseOffset) implements Admission {}
 
     record Refused(Refusal refusal) implements Admission {}

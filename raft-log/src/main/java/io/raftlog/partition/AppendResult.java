@@ -3,7 +3,7 @@ package io.raftlog.partition;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.record.RecordBatch;
 
-/** The answer to an append. */
+/** The result of an append. */
 public sealed interface AppendResult {
     /**
      * The batch is on disk on a majority of the replicas.
@@ -19,6 +19,6 @@ public sealed interface AppendResult {
         }
     }
 
-    /** It was not appended, or the outcome is unknown: the error code says which. */
+    /** The batch was not appended, or the outcome is unknown. The error code says which. */
     record Refused(Refusal refusal) implements AppendResult {}
 }

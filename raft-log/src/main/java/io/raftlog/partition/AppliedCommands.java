@@ -84,12 +84,12 @@ final class AppliedCommands {
         return state.producers();
     }
 
-    synchronized int rememberedProducers() {
-        return state.rememberedProducers();
+    synchronized int producerCount() {
+        return state.producerCount();
     }
 
-    synchronized boolean remembersProducersBelow(long offset) {
-        return state.remembersProducersBelow(offset);
+    synchronized boolean hasProducersIdleSince(long offset) {
+        return state.hasProducersIdleSince(offset);
     }
 
     long nextOffset() {

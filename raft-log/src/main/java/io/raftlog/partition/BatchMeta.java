@@ -64,12 +64,12 @@ public record BatchMeta(
         return new BatchMeta(sizeBytes, count, crc, maxTimestamp, producerId, producerEpoch, baseSequence, part);
     }
 
-    /** As if it were the first of its producer. */
+    /** This batch with base sequence 0. */
     BatchMeta atSequenceZero() {
         return new BatchMeta(sizeBytes, count, crc, maxTimestamp, producerId, producerEpoch, 0, transaction);
     }
 
-    /** The marker that it is; null if it has records. */
+    /** The transaction marker of a control batch; null for a batch with records. */
     @Nullable
     TransactionMarker marker() {
         return transaction == null ? null : transaction.marker();

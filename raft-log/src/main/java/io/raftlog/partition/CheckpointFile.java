@@ -30,7 +30,7 @@ public final class CheckpointFile {
      *
      * <p>After a failure the file holds this checkpoint or the one before.
      *
-     * @param clusterLevel the latest that this node knows: until it rises, this node can go back to an older version
+     * @param clusterLevel the latest level that this node knows
      */
     public void write(PartitionCheckpoint checkpoint, int clusterLevel) throws IOException {
         file.write(format(checkpoint, clusterLevel), PartitionCheckpointCodec.encode(checkpoint));
@@ -38,13 +38,13 @@ public final class CheckpointFile {
 
     private static int format(PartitionCheckpoint checkpoint, int clusterLevel) {
         int needed = PartitionCheckpointCodec.formatOf(checkpoint);
-        // A node that has just started may know only an earlier level. What its replica has applied was written at the
-        // present one.
+        // A node that has just started may know a stale cluster level, while its replica has applied entries of the
+        // current one.
         boolean levelIsOld = needed > Format.PARTITION_CHECKPOINT.at(clusterLevel);
         return levelIsOld ? needed : Format.PARTITION_CHECKPOINT.at(clusterLevel, needed);
     }
 
-    /** The content of the file, for a node that may have an older version. */
+    /** The content of the checkpoint file, for a seed. */
     static byte[] bytesOf(PartitionCheckpoint checkpoint, int clusterLevel) {
         return ChecksummedFile.framed(
                         MAGIC, format(checkpoint, clusterLevel), PartitionCheckpointCodec.encode(checkpoint))

@@ -5,7 +5,7 @@ import io.raftlog.log.StoredBatches;
 import io.raftlog.protocol.Refusal;
 import java.util.List;
 
-/** The answer to a fetch. */
+/** The result of a fetch. */
 public sealed interface FetchResult {
     /**
      * @param batches whole record batches, the first of which contains the requested offset; empty if there are none

@@ -9,7 +9,7 @@ import java.util.concurrent.Executor;
 
 /**
  * The high watermark, the first offset that is not known to be committed, and the readers that wait for it to advance.
- * The last stable offset has such readers too.
+ * A second instance tracks the last stable offset.
  *
  * <p>Thread-safe; advanced by the apply thread alone.
  */

@@ -4,6 +4,6 @@ package io.raftlog.partition;
 public enum Isolation {
     /** All below the high watermark, also those of open and aborted transactions. */
     READ_UNCOMMITTED,
-    /** Only those below the last stable offset; the reader skips aborted transactions, which it is told about. */
+    /** Only records below the last stable offset. The fetch lists the aborted transactions, which the reader skips. */
     READ_COMMITTED
 }

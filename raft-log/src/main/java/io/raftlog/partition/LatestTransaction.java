@@ -5,7 +5,7 @@ package io.raftlog.partition;
  *
  * <p>Immutable.
  *
- * @param number counts the producer's transactions; larger than that of each earlier one
+ * @param number increases with each transaction of the producer
  * @param firstOffset offset of its first record, or of its marker if it has none
  * @param markerOffset offset of the marker that ended it; -1 while it is open
  */

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the terms in which this replica leads. In each term a {@link PartitionLeader} takes the appends. It ends with
- * its first failed proposal; a new one starts in the same term once a barrier entry has settled the log.
+ * Tracks the terms in which this replica leads. In each term a {@link PartitionLeader} handles the appends. It ends
+ * with its first failed proposal; a new one starts in the same term once a barrier entry has settled the log.
  *
  * <p>Thread-safe.
  */
@@ -28,13 +28,13 @@ final class LeaderTerms {
     private final PartitionLeader.Limits limits;
     private final Executor executor;
     private final Supplier<RaftGroupHandle> group;
-    /** Takes the appends; guarded by this for writing. */
+    /** Handles appends. Writes are guarded by this. */
     private volatile @Nullable PartitionLeader leader;
-    /** Term in which this replica leads; 0 if it does not. Guarded by this for writing. */
+    /** The term in which this replica leads; 0 if it does not. Writes are guarded by this. */
     private volatile long term;
 
     /**
-     * @param wakeReaders wakes all that wait for records here, after this replica began or ceased to take appends
+     * @param wakeReaders wakes all waiting readers after this replica has started or stopped accepting appends
      * @param group available once this replica leads
      */
     LeaderTerms(

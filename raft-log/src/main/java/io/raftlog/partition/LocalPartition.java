@@ -44,7 +44,7 @@ public interface LocalPartition {
     /** Advances the log start offset on all replicas; completes with the resulting log start offset. */
     CompletableFuture<AppendResult> advanceLogStart(long offset);
 
-    /** Replicates an entry that changes nothing. Does nothing if this replica does not lead. */
+    /** Replicates an entry that changes nothing. Has no effect on a follower. */
     default void appendNoOp() {
         // The log start offset never moves back, so this changes nothing.
         advanceLogStart(0);
@@ -70,6 +70,6 @@ public interface LocalPartition {
     /** The Raft term in which this replica leads; 0 if it does not. */
     int leadingEpoch();
 
-    /** Empty once the replica is closed; deleting its topic can close it at any time. */
+    /** The replica's status. Empty once it is closed, which the deletion of its topic can cause at any time. */
     Optional<PartitionReplica.Status> status();
 }

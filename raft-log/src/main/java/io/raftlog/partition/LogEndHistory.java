@@ -13,42 +13,42 @@ import org.jspecify.annotations.Nullable;
  * <p>Pure: the caller passes the time, from a monotonic clock. Confined to one thread at a time.
  */
 final class LogEndHistory {
-    private record Note(long nanos, long endOffset) {}
+    private record Sample(long nanos, long endOffset) {}
 
-    /** Oldest first; none is older than the longest silence that can be asked for. */
-    private final ArrayDeque<Note> notes = new ArrayDeque<>();
+    /** Oldest first. No sample is older than the maximum idle time. */
+    private final ArrayDeque<Sample> samples = new ArrayDeque<>();
 
-    private final long longestNanos;
-    private final long spacingNanos;
-    /** The newest of the older samples. */
-    private @Nullable Note oldest;
+    private final long maxIdleNanos;
+    private final long intervalNanos;
+    /** The newest sample that is older than the maximum idle time. */
+    private @Nullable Sample oldest;
 
     /**
-     * @param longest longest silence that can be asked for
-     * @param spacing shortest time between two samples
+     * @param maxIdleTime the longest idle time that can be queried
+     * @param interval the minimum interval between two samples
      */
-    LogEndHistory(Duration longest, Duration spacing) {
-        this.longestNanos = longest.toNanos();
-        this.spacingNanos = spacing.toNanos();
+    LogEndHistory(Duration maxIdleTime, Duration interval) {
+        this.maxIdleNanos = maxIdleTime.toNanos();
+        this.intervalNanos = interval.toNanos();
     }
 
     /** @param endOffset offset after the last record */
-    void note(long nowNanos, long endOffset) {
-        while (!notes.isEmpty() && nowNanos - notes.getFirst().nanos() >= longestNanos) {
-            oldest = notes.removeFirst();
+    void add(long nowNanos, long endOffset) {
+        while (!samples.isEmpty() && nowNanos - samples.getFirst().nanos() >= maxIdleNanos) {
+            oldest = samples.removeFirst();
         }
-        if (notes.isEmpty() || nowNanos - notes.getLast().nanos() >= spacingNanos) {
-            notes.addLast(new Note(nowNanos, endOffset));
+        if (samples.isEmpty() || nowNanos - samples.getLast().nanos() >= intervalNanos) {
+            samples.addLast(new Sample(nowNanos, endOffset));
         }
     }
 
-    /** The offset below which every record was appended at least {@code silence} ago; empty if unknown. */
-    OptionalLong silentBelow(long nowNanos, Duration silence) {
-        Iterator<Note> newestFirst = notes.descendingIterator();
+    /** The offset below which every record was appended at least {@code idleTime} ago; empty if unknown. */
+    OptionalLong idleBelow(long nowNanos, Duration idleTime) {
+        Iterator<Sample> newestFirst = samples.descendingIterator();
         while (newestFirst.hasNext()) {
-            Note note = newestFirst.next();
-            if (nowNanos - note.nanos() >= silence.toNanos()) {
-                return OptionalLong.of(note.endOffset());
+            Sample sample = newestFirst.next();
+            if (nowNanos - sample.nanos() >= idleTime.toNanos()) {
+                return OptionalLong.of(sample.endOffset());
             }
         }
         return oldest == null ? OptionalLong.empty() : OptionalLong.of(oldest.endOffset());

@@ -30,8 +30,8 @@ public final class LogMaintainer {
      * How far a replica is compacted.
      *
      * @param firstDirtyOffset first offset not compacted yet
-     * @param touchableOffset bytes from here on must stay for now: their entries are still in the Raft log, are not
-     *     committed, or a transaction is open
+     * @param touchableOffset the first offset that cannot be compacted yet: its entries are still in the Raft log or
+     *     not committed, or a transaction is open
      * @param asked whether compaction without delay was requested and is not finished
      * @param working whether some of the requested range can be compacted now; if not, it waits
      */
@@ -44,19 +44,16 @@ public final class LogMaintainer {
     private final PartitionStateMachine machine;
     private final LongFunction<CompletableFuture<AppendResult>> advance;
     private final LongSupplier firstReplicatedOffset;
-    private final ProducerExpiration silent;
+    private final ProducerExpiration producerExpiration;
     private volatile @Nullable LogPolicy policy;
-    /** Null until it was read or written. */
+    /** Null until the progress was first read or written. */
     private volatile @Nullable CompactionProgress progress;
     /** End offset of the latest request for compaction without delay; 0 if there was none. */
-    private volatile long askedUpTo;
-    /**
-     * Entries with offsets below this are not in the open file of the Raft log, as far as this replica arranged it as
-     * leader.
-     */
+    private volatile long requestedUpTo;
+    /** As leader, this replica has rolled the Raft log after the entries below this offset. */
     private volatile long releasedBelow;
-    /** The log that {@link #progress} is about: a seed may replace the log. Guarded by this. */
-    private @Nullable PartitionLog kept;
+    /** The log to which {@link #progress} belongs; a seed may replace it. Guarded by this. */
+    private @Nullable PartitionLog currentLog;
 
     /**
      * @param advance advances the log start offset if this replica leads
@@ -71,7 +68,7 @@ public final class LogMaintainer {
         this.machine = machine;
         this.advance = advance;
         this.firstReplicatedOffset = firstReplicatedOffset;
-        this.silent = new ProducerExpiration(id, machine);
+        this.producerExpiration = new ProducerExpiration(id, machine);
     }
 
     /** Sets the policy. Before the first call nothing is deleted or compacted. */
@@ -85,12 +82,12 @@ public final class LogMaintainer {
     /** The current log. Forgets what was known about the previous one if a seed has replaced it. */
     private synchronized PartitionLog log() {
         PartitionLog log = machine.log();
-        if (log != kept) {
-            kept = log;
+        if (log != currentLog) {
+            currentLog = log;
             progress = null;
-            LogPolicy now = policy;
-            if (now != null) {
-                log.segmentBytes(now.segmentBytes());
+            LogPolicy current = policy;
+            if (current != null) {
+                log.segmentBytes(current.segmentBytes());
             }
         }
         return log;
@@ -101,36 +98,37 @@ public final class LogMaintainer {
      * below it.
      */
     public void applyRetention(long nowMs) throws IOException {
-        LogPolicy now = policy;
-        if (now == null) {
+        LogPolicy current = policy;
+        if (current == null) {
             return;
         }
         List<SegmentInfo> segments = log().segments();
-        if (now.ends(segments.get(segments.size() - 1), nowMs)) {
+        if (current.shouldRoll(segments.get(segments.size() - 1), nowMs)) {
             log().roll();
         }
-        if (machine.leaderTerm() != 0 && now.retention().isPresent()) {
+        if (machine.leaderTerm() != 0 && current.retention().isPresent()) {
             long start = machine.logStartOffset();
-            long wanted = now.retention()
+            long target = current.retention()
                     .get()
                     .startOffset(segments, start, machine.lastStableOffset().offset(), nowMs);
-            if (wanted > start) {
-                moveStart(start, wanted);
+            if (target > start) {
+                advanceStart(start, target);
             }
         }
         deleteBelowStart();
     }
 
     /**
-     * If this replica leads: expires producers that have appended nothing for this long. By one thread at a time.
+     * Expires producers that have been idle for this long, if this replica leads. Only one thread at a time may call
+     * it.
      *
      * @param nowNanos {@link System#nanoTime}
      */
-    public void expireProducers(long nowNanos, Duration silence) {
-        silent.look(nowNanos, silence);
+    public void expireProducers(long nowNanos, Duration idleTime) {
+        producerExpiration.check(nowNanos, idleTime);
     }
 
-    private void moveStart(long from, long to) {
+    private void advanceStart(long from, long to) {
         advance.apply(to).thenAccept(result -> {
             if (result instanceof AppendResult.Appended) {
                 LOG.info("partition {}: retention moved the log start from offset {} to {}", id, from, to);
@@ -156,20 +154,21 @@ public final class LogMaintainer {
         log().deleteBefore(below);
     }
 
-    /** Requests compaction of everything committed so far, as soon as it may be touched and however little it saves. */
+    /** Requests compaction of everything committed so far, regardless of the minimum lag and the dirty ratio. */
     public void compactWithoutDelay() throws IOException {
-        askedUpTo = machine.highWatermark().offset();
+        requestedUpTo = machine.highWatermark().offset();
         log().roll();
         if (machine.leaderTerm() != 0) {
-            // Proposed at each request: in an idle topic the entry also tells followers the commit index.
-            endRaftLogFile(askedUpTo);
+            // Proposed forevery request, because in an idle topic this entry also carries the commit index to the
+            // followers.
+            rollRaftLog(requestedUpTo);
         }
     }
 
     /**
-     * Has the Raft log purge the entries of records that are due for compaction. The leader starts a new file of the
+     * Makes the Raft log purge the entries of records that are due for compaction. The leader starts a new file of the
      * Raft log, because only closed files are purged: in an idle topic the entries would otherwise stay in the open
-     * file for ever.
+     * file forever.
      *
      * @return whether compaction waits for the Raft log
      */
@@ -182,15 +181,15 @@ public final class LogMaintainer {
         if (due <= firstReplicatedOffset.getAsLong()) {
             return false;
         }
-        machine.wantRewritten(due);
+        machine.requestPurgeBelow(due);
         if (machine.leaderTerm() != 0 && due > releasedBelow) {
-            endRaftLogFile(end);
+            rollRaftLog(end);
         }
         return true;
     }
 
     /** Proposes the present log start offset again: that command starts a new file of the Raft log on every replica. */
-    private void endRaftLogFile(long highWatermark) {
+    private void rollRaftLog(long highWatermark) {
         releasedBelow = highWatermark;
         advance.apply(machine.logStartOffset()).thenAccept(result -> {
             if (!(result instanceof AppendResult.Appended)) {
@@ -205,15 +204,16 @@ public final class LogMaintainer {
     }
 
     private Optional<CompactionPolicy.Work> compactionWork(long limit, long nowMs) throws IOException {
-        LogPolicy now = policy;
-        if (now == null || now.compaction().isEmpty()) {
+        LogPolicy current = policy;
+        if (current == null || current.compaction().isEmpty()) {
             return Optional.empty();
         }
-        CompactionPolicy compaction = now.compaction().get();
-        return (isAsked() ? compaction.withoutDelay() : compaction).work(log().segments(), progress(), limit, nowMs);
+        CompactionPolicy compaction = current.compaction().get();
+        return (isRequested() ? compaction.withoutDelay() : compaction)
+                .work(log().segments(), progress(), limit, nowMs);
     }
 
-    /** Runs one pass of compaction; what is left is the next work. */
+    /** Runs one pass of compaction. {@link #compactionWork} then returns what is left. */
     public CleaningResult compact(LogCleaner cleaner, CompactionPolicy.Work work, long nowMs) throws IOException {
         CleaningResult result = cleaner.clean(log(), work.endOffset(), work.deleteRetentionMs(), nowMs);
         progress = result.progress();
@@ -232,12 +232,12 @@ public final class LogMaintainer {
                 Math.max(progress().firstDirtyOffset(), log().startOffset()),
                 touchableOffset(),
                 machine.highWatermark().offset(),
-                isAsked(),
-                isAsked() && compactionWork(nowMs).isPresent());
+                isRequested(),
+                isRequested() && compactionWork(nowMs).isPresent());
     }
 
-    private boolean isAsked() throws IOException {
-        return askedUpTo > Math.max(progress().firstDirtyOffset(), log().startOffset());
+    private boolean isRequested() throws IOException {
+        return requestedUpTo > Math.max(progress().firstDirtyOffset(), log().startOffset());
     }
 
     private CompactionProgress progress() throws IOException {
@@ -251,7 +251,7 @@ public final class LogMaintainer {
     }
 
     private long touchableOffset() {
-        // Whether a record is committed decides what compaction does with it.
+        // Compaction must know whether a record's transaction was committed or aborted.
         return Math.min(machine.lastStableOffset().offset(), firstReplicatedOffset.getAsLong());
     }
 }

@@ -25,10 +25,11 @@ public record PartitionCheckpoint(
         List<Producer> producers) {
 
     /**
-     * The most recent batches of a producer, oldest first.
+     * The state of one producer.
      *
-     * @param transaction the latest one; null if it had none
-     * @param lastTimestamp the largest in its latest batch, which may be a marker; -1 if there is none
+     * @param newest its most recent batches, oldest first
+     * @param transaction its latest transaction; null if it had none
+     * @param lastTimestamp the largest timestamp of its latest batch, which may be a marker; -1 if there is none
      */
     public record Producer(
             long id,
@@ -51,7 +52,7 @@ public record PartitionCheckpoint(
         }
     }
 
-    /** What it says about the segment files. */
+    /** The range of offsets that the segment files must hold. */
     CheckpointedExtent extent() {
         return new CheckpointedExtent(logStartOffset, nextOffset);
     }

@@ -18,17 +18,17 @@ import java.util.List;
  *   batch:     base sequence 4 | count 4 | base offset 8
  *
  *   format 2:  -2 8 | all of format 1 | transactions 4 | transaction…
- *   transaction:  place of its producer in the list above 4 | number 8 | first offset 8 | marker offset 8
+ *   transaction:  index of its producer in the list above 4 | number 8 | first offset 8 | marker offset 8
  *
  *   if a producer has a timestamp:  -3 8 | all of the above | last timestamp 8 of each producer
  * </pre>
  *
- * Format 2 is written only if a producer had a transaction, so that older versions read all others.
+ * Format 2 is written only if a producer had a transaction, which requires cluster level 2.
  */
 public final class PartitionCheckpointCodec {
     private static final int FORMAT_WITHOUT_TRANSACTIONS = 1;
     private static final int FORMAT_WITH_TRANSACTIONS = 2;
-    /** Stands where format 1 has a term, which is never negative. */
+    /** Takes the place of the term of format 1, which is never negative. */
     private static final long HAS_TRANSACTIONS = -2;
 
     private static final long HAS_TIMESTAMPS = -3;
@@ -41,7 +41,7 @@ public final class PartitionCheckpointCodec {
 
     private PartitionCheckpointCodec() {}
 
-    /** The oldest format that has room for the checkpoint. */
+    /** The oldest format that can represent the checkpoint. */
     static int formatOf(PartitionCheckpoint checkpoint) {
         return transactionsIn(checkpoint) == 0 ? FORMAT_WITHOUT_TRANSACTIONS : FORMAT_WITH_TRANSACTIONS;
     }
@@ -148,7 +148,7 @@ public final class PartitionCheckpointCodec {
         }
     }
 
-    /** Whether the mark is next. */
+    /** Consumes the mark if it comes next, and returns whether it did. */
     private static boolean skip(ByteBuffer in, long mark) {
         boolean found = in.getLong(in.position()) == mark;
         if (found) {
@@ -183,15 +183,15 @@ public final class PartitionCheckpointCodec {
         int count = count(in, TRANSACTION_BYTES);
         int last = -1;
         for (int left = count; left > 0; left--) {
-            int place = in.getInt();
-            if (place <= last || place >= producers.size()) {
-                throw new IllegalArgumentException("checkpoint with a transaction of producer " + place + " after "
+            int index = in.getInt();
+            if (index <= last || index >= producers.size()) {
+                throw new IllegalArgumentException("checkpoint with a transaction of producer " + index + " after "
                         + last + ", of " + producers.size());
             }
-            last = place;
-            Producer producer = producers.get(place);
+            last = index;
+            Producer producer = producers.get(index);
             producers.set(
-                    place,
+                    index,
                     new Producer(
                             producer.id(),
                             producer.epoch(),

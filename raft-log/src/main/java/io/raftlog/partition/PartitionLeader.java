@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The leader's side of appending, within one term: decides on batches in the order of their arrival, assigns offsets,
  * and proposes all waiting batches as one Raft entry while earlier entries are still in flight (group commit). Any
- * number of batches may wait: the ports limit what is in flight.
+ * number of batches may wait: the listeners limit the bytes in flight.
  *
  * <p>It ends with the first failed proposal: from then on it is unknown what the Raft log contains, so it must not
  * decide on further batches. {@link LeaderTerms} then settles the log with a barrier entry and starts a new one from
@@ -36,86 +36,86 @@ final class PartitionLeader {
     /**
      * @param maxEntryBytes largest total size of several batches in one entry; a larger batch gets an entry of its own
      * @param maxEntries largest number of entries in flight
-     * @param maxProducers with state in the partition, above which new ones are refused
+     * @param maxProducers largest number of producers with state; further ones are refused
      */
     record Limits(int maxEntryBytes, int maxEntries, int maxProducers) {}
 
-    /** @param bytes as received: a read-only view would be copied for every follower */
+    /** @param bytes the buffer as received, because a read-only view would be copied forevery follower */
     private record PendingBatch(
             long baseOffset,
             BatchMeta meta,
             RecordBatch batch,
             ByteBuffer bytes,
-            CompletableFuture<AppendResult> answer) {}
+            CompletableFuture<AppendResult> future) {}
 
     private final long term;
-    private final PartitionState ahead;
+    private final PartitionState speculative;
     private final RaftGroupHandle group;
     private final Limits limits;
     private final LongSupplier logStartOffset;
     private final Executor executor;
     private final Runnable onFailure;
-    private final ProposalPacer pace;
+    private final ProposalPacer pacer;
     private final UnknownProducers unknown = new UnknownProducers();
 
     private final ArrayDeque<PendingBatch> waiting = new ArrayDeque<>();
-    /** By base offset, waiting or in flight: a retry may arrive before the original is committed. */
+    /** The batches that wait or are in flight, by base offset. A retry may arrive before the original is committed. */
     private final Map<Long, PendingBatch> pending = new HashMap<>();
 
     private int waitingBytes;
     private int entriesInFlight;
     private boolean proposing;
-    /** Whether a task is scheduled that proposes when the pause between two entries is over. */
-    private boolean alarmSet;
+    /** Whether a task is scheduled to propose once the pacer's delay has passed. */
+    private boolean timerScheduled;
 
-    private boolean over;
+    private boolean ended;
 
     /**
-     * @param ahead a copy of the applied state, used by this object alone from now on
+     * @param speculative a copy of the applied state, which this object now owns
      * @param executor proposes the next entry when one is done: Ratis' callback thread must not block
      * @param onFailure called once, when a proposal fails
-     * @param pace used by this object alone
+     * @param pacer owned by this object
      */
     PartitionLeader(
             long term,
-            PartitionState ahead,
+            PartitionState speculative,
             RaftGroupHandle group,
             Limits limits,
             LongSupplier logStartOffset,
             Executor executor,
             Runnable onFailure,
-            ProposalPacer pace) {
+            ProposalPacer pacer) {
         this.term = term;
-        this.ahead = ahead;
+        this.speculative = speculative;
         this.group = group;
         this.limits = limits;
         this.logStartOffset = logStartOffset;
         this.executor = executor;
         this.onFailure = onFailure;
-        this.pace = pace;
+        this.pacer = pacer;
     }
 
     long term() {
         return term;
     }
 
-    /** The command to forget these producers was applied; they are removed from the state ahead too. */
-    synchronized void forgotten(ForgetProducers applied) {
-        ahead.evolve(applied);
+    /** Applies a committed producer expiration to the speculative state too. */
+    synchronized void expired(ForgetProducers applied) {
+        speculative.evolve(applied);
     }
 
     /** @param batches each exactly one batch; must not be changed afterwards */
     List<CompletableFuture<AppendResult>> append(List<ByteBuffer> batches) {
-        List<CompletableFuture<AppendResult>> answers = new ArrayList<>(batches.size());
+        List<CompletableFuture<AppendResult>> futures = new ArrayList<>(batches.size());
         try {
             for (ByteBuffer bytes : batches) {
-                answers.add(admit(RecordBatch.of(bytes), bytes, null));
+                futures.add(admit(RecordBatch.of(bytes), bytes, null));
             }
         } finally {
-            // Also if a later buffer is not a batch: propose those admitted before it.
+            // If a later buffer is invalid, the batches admitted before it must still be proposed.
             proposeWaiting();
         }
-        return answers;
+        return futures;
     }
 
     /**
@@ -134,42 +134,44 @@ final class PartitionLeader {
 
     /** Ends a transaction with a marker, unless it has ended. */
     CompletableFuture<AppendResult> end(TransactionEnd end) {
-        CompletableFuture<AppendResult> answer;
+        CompletableFuture<AppendResult> future;
         synchronized (this) {
-            if (over) {
+            if (ended) {
                 return refused(ErrorCode.NOT_LEADER, "leadership of term " + term + " has ended");
             }
-            if (ahead.decideEnd(end.producerId(), end.number()) instanceof Admission.Duplicate duplicate) {
-                return answerAgain(duplicate.baseOffset());
+            if (speculative.decideEnd(end.producerId(), end.number()) instanceof Admission.Duplicate duplicate) {
+                return duplicateResult(duplicate.baseOffset());
             }
-            TransactionMarker marker = ahead.markerFor(end.producerId(), end.committed());
+            TransactionMarker marker = speculative.markerFor(end.producerId(), end.committed());
             ByteBuffer bytes = marker.toBatch(end.producerId(), end.producerEpoch(), end.timestampMs());
             RecordBatch batch = RecordBatch.of(bytes);
-            answer = enqueue(BatchMeta.of(batch).in(new TransactionPart(end.number(), marker)), batch, bytes);
+            future = enqueue(BatchMeta.of(batch).in(new TransactionPart(end.number(), marker)), batch, bytes);
         }
         proposeWaiting();
-        return answer;
+        return future;
     }
 
-    /** Answers a batch that must not be appended: with the offset if it is a duplicate, otherwise with the refusal. */
+    /** Refuses a batch, unless it is a duplicate: then the result has its original offset. */
     CompletableFuture<AppendResult> refuse(ByteBuffer bytes, Refusal refusal) {
         synchronized (this) {
-            if (!over && ahead.decide(BatchMeta.of(RecordBatch.of(bytes))) instanceof Admission.Duplicate duplicate) {
-                return answerAgain(duplicate.baseOffset());
+            if (!ended
+                    && speculative.decide(BatchMeta.of(RecordBatch.of(bytes)))
+                            instanceof Admission.Duplicate duplicate) {
+                return duplicateResult(duplicate.baseOffset());
             }
         }
-        return refusedByWhoLeads(refusal);
+        return refuseIfStillLeader(refusal);
     }
 
     private CompletableFuture<AppendResult> admit(
             RecordBatch batch, ByteBuffer bytes, @Nullable TransactionPart transaction) {
         if (batch.isTransactional() != (transaction != null)) {
             return refused(
-                    ErrorCode.INVALID_TRANSACTION_STATE, "a batch of no known transaction, or one that is in none");
+                    ErrorCode.INVALID_TRANSACTION_STATE, "the batch's transactional flag does not match the request");
         }
         Admission.Refused refused;
         synchronized (this) {
-            if (over) {
+            if (ended) {
                 return refused(ErrorCode.NOT_LEADER, "leadership of term " + term + " has ended");
             }
             BatchMeta meta = BatchMeta.of(batch).in(transaction);
@@ -177,22 +179,22 @@ final class PartitionLeader {
                 return tooLarge(meta.sizeBytes());
             }
             Admission admission = decide(meta);
-            if (!(admission instanceof Admission.Refused no)) {
+            if (!(admission instanceof Admission.Refused refusal)) {
                 return accept(admission, meta, batch, bytes);
             }
-            refused = no;
+            refused = refusal;
         }
-        return refusedByWhoLeads(refused.refusal());
+        return refuseIfStillLeader(refused.refusal());
     }
 
     /** Called under the lock. */
     private Admission decide(BatchMeta batch) {
-        Admission admission = ahead.decide(unknown.resumes(batch) ? batch.atSequenceZero() : batch);
-        if (admission instanceof Admission.Refused no && no.refusal().code() == ErrorCode.UNKNOWN_PRODUCER) {
+        Admission admission = speculative.decide(unknown.resumes(batch) ? batch.atSequenceZero() : batch);
+        if (admission instanceof Admission.Refused refusal && refusal.refusal().code() == ErrorCode.UNKNOWN_PRODUCER) {
             unknown.refused(batch);
         } else if (batch.idempotent()
-                && ahead.rememberedProducers() >= limits.maxProducers()
-                && !ahead.remembers(batch.producerId())) {
+                && speculative.producerCount() >= limits.maxProducers()
+                && !speculative.hasProducer(batch.producerId())) {
             // Evicting another producer could turn its retry into a duplicate.
             return new Admission.Refused(new Refusal(
                     ErrorCode.LIMIT_EXCEEDED,
@@ -212,7 +214,7 @@ final class PartitionLeader {
      * Refuses after confirming leadership with a majority. A deposed leader that does not know it yet lacks the
      * producer's later batches, so it could wrongly call a batch out of sequence.
      */
-    private CompletableFuture<AppendResult> refusedByWhoLeads(Refusal refusal) {
+    private CompletableFuture<AppendResult> refuseIfStillLeader(Refusal refusal) {
         return group.readBarrier()
                 .handle((leads, failure) -> new AppendResult.Refused(
                         failure == null
@@ -226,29 +228,30 @@ final class PartitionLeader {
     private CompletableFuture<AppendResult> accept(
             Admission admission, BatchMeta meta, RecordBatch batch, ByteBuffer bytes) {
         return admission instanceof Admission.Duplicate duplicate
-                ? answerAgain(duplicate.baseOffset())
+                ? duplicateResult(duplicate.baseOffset())
                 : enqueue(meta, batch, bytes);
     }
 
     /** Called under the lock. */
     private CompletableFuture<AppendResult> enqueue(BatchMeta meta, RecordBatch batch, ByteBuffer bytes) {
-        var accepted = new PendingBatch(ahead.nextOffset(), meta, batch, bytes.slice(), new CompletableFuture<>());
-        ahead.evolve(new AppendBatches(term, accepted.baseOffset(), List.of(meta)));
+        var accepted =
+                new PendingBatch(speculative.nextOffset(), meta, batch, bytes.slice(), new CompletableFuture<>());
+        speculative.evolve(new AppendBatches(term, accepted.baseOffset(), List.of(meta)));
         unknown.appended(meta);
         waiting.add(accepted);
         pending.put(accepted.baseOffset(), accepted);
         waitingBytes += meta.sizeBytes();
-        return accepted.answer();
+        return accepted.future();
     }
 
     /** The result of the original batch: at once if it is committed, otherwise once it is. */
-    private CompletableFuture<AppendResult> answerAgain(long baseOffset) {
+    private CompletableFuture<AppendResult> duplicateResult(long baseOffset) {
         PendingBatch original = pending.get(baseOffset);
         if (original == null) {
             return CompletableFuture.completedFuture(
                     new AppendResult.Appended(baseOffset, true, logStartOffset.getAsLong()));
         }
-        return original.answer()
+        return original.future()
                 .thenApply(result -> result instanceof AppendResult.Appended appended
                         ? new AppendResult.Appended(
                                 appended.baseOffset(), true, appended.logStartOffset(), appended.logAppendTime())
@@ -264,7 +267,7 @@ final class PartitionLeader {
     }
 
     private synchronized @Nullable List<PendingBatch> takeEntry() {
-        if (over || proposing || waiting.isEmpty() || entriesInFlight >= limits.maxEntries() || isPaused()) {
+        if (ended || proposing || waiting.isEmpty() || entriesInFlight >= limits.maxEntries() || isDelayed()) {
             return null;
         }
         var entry = new ArrayList<PendingBatch>();
@@ -287,26 +290,26 @@ final class PartitionLeader {
         }
         int taken = entry.stream().mapToInt(batch -> batch.meta().sizeBytes()).sum();
         waitingBytes -= taken;
-        pace.begin(taken);
+        pacer.begin(taken);
         proposing = true;
         entriesInFlight++;
         return entry;
     }
 
     /** Called under the lock, with batches waiting. */
-    private boolean isPaused() {
-        long nanos = pace.untilNext(waitingBytes);
-        if (nanos > 0 && !alarmSet) {
-            alarmSet = true;
+    private boolean isDelayed() {
+        long nanos = pacer.delayNanos(waitingBytes);
+        if (nanos > 0 && !timerScheduled) {
+            timerScheduled = true;
             CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, executor)
-                    .execute(this::rested);
+                    .execute(this::onDelayElapsed);
         }
         return nanos > 0;
     }
 
-    private void rested() {
+    private void onDelayElapsed() {
         synchronized (this) {
-            alarmSet = false;
+            timerScheduled = false;
         }
         proposeWaiting();
     }
@@ -340,7 +343,7 @@ final class PartitionLeader {
         boolean more;
         synchronized (this) {
             entriesInFlight--;
-            pace.settled();
+            pacer.settled();
             for (PendingBatch batch : entry) {
                 pending.remove(batch.baseOffset());
             }
@@ -351,7 +354,7 @@ final class PartitionLeader {
         }
         long logStart = logStartOffset.getAsLong();
         for (PendingBatch batch : entry) {
-            batch.answer()
+            batch.future()
                     .complete(new AppendResult.Appended(
                             batch.baseOffset(), false, logStart, batch.batch().logAppendTime()));
         }
@@ -366,29 +369,29 @@ final class PartitionLeader {
                 : Refusal.of(
                         ErrorCode.LEADERSHIP_LOST,
                         "leadership of term " + term + " was lost before the write was confirmed: " + cause);
-        entry.forEach(batch -> batch.answer().complete(new AppendResult.Refused(refusal)));
+        entry.forEach(batch -> batch.future().complete(new AppendResult.Refused(refusal)));
         if (first) {
             onFailure.run();
         }
     }
 
     /**
-     * Takes no more appends. Batches not proposed yet are refused, since they were certainly not appended.
+     * Stops accepting appends. Batches not proposed yet are refused, since they were certainly not appended.
      *
      * @return false if it had already ended
      */
     boolean end() {
         List<PendingBatch> neverProposed;
         synchronized (this) {
-            if (over) {
+            if (ended) {
                 return false;
             }
-            over = true;
+            ended = true;
             neverProposed = List.copyOf(waiting);
             waiting.clear();
         }
         Refusal refusal = Refusal.of(ErrorCode.NOT_LEADER, "leadership of term " + term + " has ended");
-        neverProposed.forEach(batch -> batch.answer().complete(new AppendResult.Refused(refusal)));
+        neverProposed.forEach(batch -> batch.future().complete(new AppendResult.Refused(refusal)));
         return true;
     }
 

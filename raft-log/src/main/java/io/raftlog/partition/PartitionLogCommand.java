@@ -13,7 +13,7 @@ sealed interface PartitionLogCommand {
 
     <R> R match(Cases<R> cases);
 
-    /** One method for each command, so that a new command does not compile until all code handles it. */
+    /** One method for each command, so that the compiler finds code that does not handle a new command. */
     interface Cases<R> {
         R appendBatches(AppendBatches command);
 

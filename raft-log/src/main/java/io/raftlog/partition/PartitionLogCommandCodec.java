@@ -22,11 +22,11 @@ import java.util.List;
  *   batch:  size 4 | count 4 | crc 4 | max timestamp 8 | producer id 8 | producer epoch 2 | base sequence 4
  *
  *   version 2, an append with batches of transactions: all of version 1 | parts 4 | part…
- *   part:   place of the batch in the list above 4 | number 8 | kind 1 | first offset 8 | last stable offset 8
+ *   part:   index of the batch in the list above 4 | number 8 | kind 1 | first offset 8 | last stable offset 8
  *           kind: 0 records, 1 commit, 2 abort; the two offsets are 0 for records
  * </pre>
  *
- * Version 2 is written only for such appends, so that older versions of this program read all others. The versions are
+ * Version 2 is written only for such appends, which require cluster level 2. The versions are
  * those of {@link Format#PARTITION_COMMAND}.
  */
 final class PartitionLogCommandCodec {
@@ -43,7 +43,7 @@ final class PartitionLogCommandCodec {
     private static final int BATCH_BYTES = 4 + 4 + 4 + 8 + 8 + 2 + 4;
     private static final int PART_BYTES = 4 + 8 + 1 + 8 + 8;
     static final int MAX_COMMAND_BYTES = 128 << 10;
-    /** What is left for {@link #sizeOf all batches} of one command. */
+    /** The bytes that one command has for its {@linkplain #sizeOf batches}. */
     static final int MAX_BATCHES_BYTES = MAX_COMMAND_BYTES - PREFIX_BYTES - Long.BYTES - 2 * Integer.BYTES;
     /** Largest number of batches in one command, if none is in a transaction. */
     static final int MAX_BATCHES = MAX_BATCHES_BYTES / BATCH_BYTES;
@@ -55,9 +55,9 @@ final class PartitionLogCommandCodec {
         return BATCH_BYTES + (batch.transaction() == null ? 0 : PART_BYTES);
     }
 
-    /** @param clusterLevel the present one: all replicas have to understand the command */
+    /** @param clusterLevel the current level, because all replicas must understand the command */
     static ByteBuffer encode(PartitionLogCommand command, int clusterLevel) {
-        byte usual = (byte) Format.PARTITION_COMMAND.at(clusterLevel, VERSION);
+        byte baseVersion = (byte) Format.PARTITION_COMMAND.at(clusterLevel, VERSION);
         return command.match(new PartitionLogCommand.Cases<>() {
             @Override
             public ByteBuffer appendBatches(AppendBatches append) {
@@ -65,7 +65,7 @@ final class PartitionLogCommandCodec {
                         .filter(batch -> batch.transaction() != null)
                         .count();
                 byte version = parts == 0
-                        ? usual
+                        ? baseVersion
                         : (byte) Format.PARTITION_COMMAND.at(clusterLevel, VERSION_WITH_TRANSACTIONS);
                 var out = begin(
                         version,
@@ -87,19 +87,19 @@ final class PartitionLogCommandCodec {
 
             @Override
             public ByteBuffer advanceLogStart(AdvanceLogStart advance) {
-                return begin(usual, ADVANCE_LOG_START, advance.term(), Long.BYTES)
+                return begin(baseVersion, ADVANCE_LOG_START, advance.term(), Long.BYTES)
                         .putLong(advance.offset())
                         .flip();
             }
 
             @Override
             public ByteBuffer barrier(Barrier barrier) {
-                return begin(usual, BARRIER, barrier.term(), 0).flip();
+                return begin(baseVersion, BARRIER, barrier.term(), 0).flip();
             }
 
             @Override
             public ByteBuffer forgetProducers(ForgetProducers forget) {
-                return begin(usual, FORGET_PRODUCERS, forget.term(), Long.BYTES)
+                return begin(baseVersion, FORGET_PRODUCERS, forget.term(), Long.BYTES)
                         .putLong(forget.belowOffset())
                         .flip();
             }
@@ -196,10 +196,10 @@ final class PartitionLogCommandCodec {
 
     private static void readParts(ByteBuffer in, List<BatchMeta> batches) {
         for (int left = in.getInt(); left > 0; left--) {
-            int place = in.getInt();
-            if (place < 0 || place >= batches.size()) {
+            int index = in.getInt();
+            if (index < 0 || index >= batches.size()) {
                 throw new IllegalArgumentException(
-                        "partition command with a transaction of batch " + place + ", of " + batches.size());
+                        "partition command with a transaction of batch " + index + ", of " + batches.size());
             }
             long number = in.getLong();
             byte kind = in.get();
@@ -210,7 +210,7 @@ final class PartitionLogCommandCodec {
                 case COMMIT, ABORT -> new TransactionMarker(kind == COMMIT, firstOffset, lastStableOffset);
                 default -> throw new IllegalArgumentException("batch of unknown kind " + kind + " in a transaction");
             };
-            batches.set(place, batches.get(place).in(new TransactionPart(number, marker)));
+            batches.set(index, batches.get(index).in(new TransactionPart(number, marker)));
         }
     }
 }

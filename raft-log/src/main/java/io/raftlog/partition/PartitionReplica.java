@@ -42,7 +42,7 @@ public final class PartitionReplica implements LocalPartition {
     /**
      * @param segmentBytes size at which a new segment file is started
      * @param indexIntervalBytes bytes of log between two entries of the offset index
-     * @param maxProducers with state in the partition, above which new ones are refused
+     * @param maxProducers largest number of producers with state; further ones are refused
      */
     public record Settings(int segmentBytes, int indexIntervalBytes, int maxProducers) {}
 
@@ -53,7 +53,7 @@ public final class PartitionReplica implements LocalPartition {
      */
     public record Seeds(SeedSource source, SeedSpace space, Executor executor) {}
 
-    /** Told what a replica does, by the thread that does it: it must return at once. */
+    /** Receives the events of a replica on the thread that causes them. Its methods must not block. */
     public interface Observer {
         Observer NONE = new Observer() {};
 
@@ -84,11 +84,11 @@ public final class PartitionReplica implements LocalPartition {
     public record TimedOffset(long offset, long timestamp) {}
 
     /**
-     * Largest total size of several batches in one entry. Larger entries would have less overhead, but records would wait
-     * longer for them to be written.
+     * Largest total size of several batches in one entry. Larger entries would have less overhead, but a higher
+     * latency.
      */
     private static final int MAX_ENTRY_BYTES = RecordBatch.DEFAULT_MAX_BYTES;
-    /** The next entry may be proposed while this many are still being replicated. */
+    /** The limit for entries that are proposed but not applied yet. */
     private static final int MAX_ENTRIES_IN_FLIGHT = 1;
 
     private final PartitionId id;
@@ -172,10 +172,7 @@ public final class PartitionReplica implements LocalPartition {
                 : leader.append(batches);
     }
 
-    /**
-     * Answers a batch that must not be appended: with its offset if it is a retry of an appended batch, otherwise with
-     * the refusal.
-     */
+    /** Refuses a batch, unless it is a retry of an appended batch: then the result has its original offset. */
     @Override
     public CompletableFuture<AppendResult> refuse(ByteBuffer batch, Refusal refusal) {
         return asLeader(leader -> leader.refuse(batch, refusal));
@@ -280,7 +277,7 @@ public final class PartitionReplica implements LocalPartition {
     }
 
     /**
-     * Completes when this replica starts or stops taking appends, or learns of another leader. Cancel it to stop
+     * Completes when this replica starts or stops accepting appends, or learns of another leader. Cancel it to stop
      * waiting.
      */
     @Override
@@ -367,7 +364,8 @@ public final class PartitionReplica implements LocalPartition {
         if (largest.isPresent()) {
             return largest;
         }
-        // The files' largest timestamp is that of a deleted or an uncommitted record. Bisect for the next one.
+        // The largest timestamp in the files belongs to a deleted or uncommitted record. Bisect to find the largest
+        // readable one.
         long low = 0;
         while (low < high) {
             long middle = (low + high) >>> 1;
@@ -429,14 +427,14 @@ public final class PartitionReplica implements LocalPartition {
     /**
      * Reads all committed batches and checks each against its CRC.
      *
-     * @param pace asked before each batch is read, and may delay it; this returns once it says stop
+     * @param throttle called before each batch is read; the scan ends when it returns false
      * @throws io.raftlog.log.disk.CorruptLogException if a batch is damaged
      */
-    public void verify(IoThrottle pace) throws IOException {
+    public void verify(IoThrottle throttle) throws IOException {
         PartitionLog log = machine.log();
         verified = log;
         try (PinnedLog committed = log.pin(Math.min(machine.highWatermark().offset(), log.endOffset()))) {
-            committed.verify(pace);
+            committed.verify(throttle);
         }
     }
 

@@ -17,11 +17,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition's state apart from its records: log start and end, leader epochs, producer sequences and transactions. Pure: no files,
- * clock or randomness, so all replicas that apply the same commands have equal state.
+ * A partition's state apart from its records: log start and end, leader epochs, producer sequences and transactions.
+ * Pure: no files, clock or randomness, so all replicas that apply the same commands have equal state.
  *
- * <p>A leader has two of these. One changes when commands are applied, as on every replica. The other is a copy that
- * changes as soon as a command is proposed, so that the next batch is checked against everything in flight.
+ * <p>A leader has two instances. The applied state changes when commands are applied, as on every replica. The
+ * speculative state is a copy that changes as soon as a command is proposed, so that the next batch is checked against
+ * everything in flight.
  *
  * <p>Confined to its owner.
  */
@@ -99,8 +100,8 @@ final class PartitionState {
     }
 
     /**
-     * Where a leader epoch ends, as Kafka answers it (KIP-101, KIP-279): at the first offset of the next epoch, or at
-     * the end of the log. A consumer whose position is not beyond that offset keeps it; without an answer it resets its
+     * Where a leader epoch ends, as in Kafka (KIP-101, KIP-279): at the first offset of the next epoch, or at the end
+     * of the log. A consumer whose position is not beyond that offset keeps it; without an end offset it resets its
      * position. So every epoch up to the leader's has an end, also if its records were deleted or it never had any.
      *
      * @param leaderEpoch the current one, which may have no records yet
@@ -150,13 +151,13 @@ final class PartitionState {
         return batch.baseSequence() == 0 ? Admission.ACCEPTED : ProducerSequence.unknown(batch);
     }
 
-    boolean remembers(long producerId) {
+    boolean hasProducer(long producerId) {
         return producers.containsKey(producerId);
     }
 
     /**
-     * Decides whether a marker has to end a transaction; changes nothing. One that has no records here gets a marker
-     * too: it keeps out batches that arrive later.
+     * Decides whether a marker has to end a transaction; changes nothing. A transaction without records here also gets
+     * a marker, which fences its late batches.
      *
      * @param number see {@link TransactionPart}
      * @return a duplicate if the transaction has ended already, with the offset of the latest marker
@@ -181,12 +182,12 @@ final class PartitionState {
         return new TransactionMarker(committed, first, stable);
     }
 
-    int rememberedProducers() {
+    int producerCount() {
         return producers.size();
     }
 
     /** Whether there is a producer that has appended nothing at or beyond this offset and has no open transaction. */
-    boolean remembersProducersBelow(long offset) {
+    boolean hasProducersIdleSince(long offset) {
         return producers.values().stream().anyMatch(producer -> producer.isIdleSince(offset));
     }
 

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Connects a partition to its Raft group: entries' bytes are written to the {@link PartitionLog} when they are appended
- * to the Raft log, the {@link PartitionState} changes when they are committed, and {@link LeaderTerms} takes appends
+ * to the Raft log, the {@link PartitionState} changes when they are committed, and {@link LeaderTerms} handles appends
  * while this replica leads.
  *
  * <p>Thread-safe.
@@ -56,8 +56,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     private volatile @Nullable String damage;
     private volatile long firstReplicatedOffset;
-    /** Bytes below this offset wait to be deleted or compacted, even if a follower lacks them. */
-    private volatile long unwantedBelow;
+    /** Data below this offset is due for deletion or compaction, even if a follower lacks it. */
+    private volatile long obsoleteBelow;
 
     private volatile @Nullable RaftGroupHandle group;
     private volatile Runnable leading = () -> {};
@@ -91,7 +91,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         return highWatermark;
     }
 
-    /** What readers of committed records see and wait for, in place of the high watermark. */
+    /** The last stable offset, which limits read-committed fetches as the high watermark limits the others. */
     HighWatermark lastStableOffset() {
         return lastStableOffset;
     }
@@ -118,11 +118,11 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     /** Bytes below this offset are to be compacted as soon as the Raft log has purged their entries. */
-    void wantRewritten(long offset) {
-        unwantedBelow = offset;
+    void requestPurgeBelow(long offset) {
+        obsoleteBelow = offset;
     }
 
-    /** Takes the appends; null on a follower, and on a leader whose log is not settled yet. */
+    /** The handler of appends; null on a follower, and on a leader whose log is not settled yet. */
     @Nullable
     PartitionLeader leader() {
         return terms.leader();
@@ -164,7 +164,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     @Override
     public boolean admits(long term, ByteBuffer command) {
         PartitionLogCommand decoded = PartitionLogCommandCodec.decode(command);
-        // The second condition keeps out an append that was proposed after one that failed.
+        // The second condition rejects an append that was proposed after a failed one, which would leave a gap.
         return decoded.term() == term
                 && (!(decoded instanceof AppendBatches append)
                         || append.baseOffset() == files.writes().endOffset());
@@ -250,8 +250,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
             return;
         }
         if (applied.nextOffset() > current.writes().endOffset()) {
-            // The entry itself is fine; only the files of this replica are damaged. The next start decides what to do
-            // with them.
+            // The entry is valid, but this replica's files are damaged. The start gate decides on them after the
+            // restart.
             throw new CorruptLogException(
                     current.log().directory(),
                     current.writes().endOffset(),
@@ -290,7 +290,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
                 .filter(position -> position.index() >= atLeastIndex)
                 .orElseThrow(() -> new SeedUnavailableException(
                         "this replica of partition " + id + " has not applied Raft entry " + atLeastIndex + " yet"));
-        // Before the state is copied, so that no entry after it is purged in between.
+        // Take the hold before copying the state, so that no later entry is purged in between.
         RaftLogHolds.Hold hold = seedHolds.hold(reached.index());
         PartitionCheckpoint state = current.applied().checkpoint().orElseThrow();
         return new SeedOffer(
@@ -351,20 +351,20 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     @Override
     public boolean awaitsPurge() {
-        return unwantedBelow() > firstReplicatedOffset;
+        return obsoleteBelow() > firstReplicatedOffset;
     }
 
     /**
-     * A follower that lacks these entries has to fetch nearly the whole log anyway, or a large part that is due for
-     * compaction.
+     * A follower that lacks these entries would have to fetch nearly the whole log anyway, or a large part that is due
+     * for compaction.
      */
     @Override
-    public boolean isUnwantedBefore(Iterator<ByteBuffer> commands) {
-        return firstOffsetOf(commands) <= unwantedBelow();
+    public boolean isObsoleteBefore(Iterator<ByteBuffer> commands) {
+        return firstOffsetOf(commands) <= obsoleteBelow();
     }
 
-    private long unwantedBelow() {
-        return Math.max(unwantedBelow, logStartOffset());
+    private long obsoleteBelow() {
+        return Math.max(obsoleteBelow, logStartOffset());
     }
 
     @Override
@@ -407,7 +407,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         }
     }
 
-    /** The write order is segments, indexes, checkpoint, because the checkpoint relies on the other two. */
+    /** Writes the segments, then the indexes, then the checkpoint, which relies on both. */
     private final class PendingCheckpoint implements Checkpoint {
         private final OpenFiles source;
         private final PartitionCheckpoint state;
@@ -432,7 +432,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
                 throw new IOException("a seed replaced the files after the checkpoint was taken");
             }
             PartitionLog log = current.log();
-            // Ratis commits on this node only what it has forced here, and forces an entry's data before its header.
+            // Ratis commits an entry on this node only after the entry and its data were forced here.
             if (log.durableEndOffset() < state.nextOffset()) {
                 throw new IllegalStateException("applied records up to offset " + state.nextOffset()
                         + ", but only those up to " + log.durableEndOffset() + " are on disk");

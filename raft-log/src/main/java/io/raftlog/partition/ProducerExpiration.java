@@ -20,57 +20,58 @@ import org.slf4j.LoggerFactory;
 final class ProducerExpiration {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerExpiration.class);
     /**
-     * Idle time that is enough while there are more than {@link #MANY_PRODUCERS}: several times as long as clients retry.
-     * Most of them wrote one record and ended, as each {@code raftlog produce} does.
+     * The idle time that applies above {@link #MANY_PRODUCERS}. It is several times as long as clients retry. Most such
+     * producers wrote one record and exited, as {@code raftlog produce} does.
      */
-    static final Duration CROWDED = Duration.ofMinutes(15);
+    static final Duration SHORT_IDLE_TIME = Duration.ofMinutes(15);
 
     static final int MANY_PRODUCERS = 8_192;
 
-    private static final int NOTES_IN_THE_SHORTEST = 8;
+    private static final int SAMPLES_PER_IDLE_TIME = 8;
 
     private final PartitionId id;
     private final PartitionStateMachine machine;
-    private @Nullable LogEndHistory notes;
+    private @Nullable LogEndHistory history;
 
     ProducerExpiration(PartitionId id, PartitionStateMachine machine) {
         this.id = id;
         this.machine = machine;
     }
 
-    /** @param silence shortest idle time after which a producer expires; the same with each call */
-    void look(long nowNanos, Duration silence) {
-        if (notes == null) {
-            notes = new LogEndHistory(silence, min(silence, CROWDED).dividedBy(NOTES_IN_THE_SHORTEST));
+    /** @param idleTime the idle time after which a producer expires; the same in each call */
+    void check(long nowNanos, Duration idleTime) {
+        if (history == null) {
+            history = new LogEndHistory(idleTime, min(idleTime, SHORT_IDLE_TIME).dividedBy(SAMPLES_PER_IDLE_TIME));
         }
-        notes.note(nowNanos, machine.applied().nextOffset());
+        history.add(nowNanos, machine.applied().nextOffset());
         PartitionLeader leader = machine.leader();
         if (leader == null) {
             return;
         }
-        notes.silentBelow(nowNanos, enough(silence, machine.applied().rememberedProducers()))
+        history.idleBelow(
+                        nowNanos, effectiveIdleTime(idleTime, machine.applied().producerCount()))
                 .ifPresent(offset -> {
-                    if (machine.applied().remembersProducersBelow(offset)) {
-                        forget(leader, new ForgetProducers(leader.term(), offset));
+                    if (machine.applied().hasProducersIdleSince(offset)) {
+                        expire(leader, new ForgetProducers(leader.term(), offset));
                     }
                 });
     }
 
     /** The idle time after which producers expire, given how many there are. */
-    static Duration enough(Duration silence, int remembered) {
-        return remembered > MANY_PRODUCERS ? min(silence, CROWDED) : silence;
+    static Duration effectiveIdleTime(Duration idleTime, int producerCount) {
+        return producerCount > MANY_PRODUCERS ? min(idleTime, SHORT_IDLE_TIME) : idleTime;
     }
 
     private static Duration min(Duration one, Duration other) {
         return one.compareTo(other) < 0 ? one : other;
     }
 
-    private void forget(PartitionLeader leader, ForgetProducers command) {
+    private void expire(PartitionLeader leader, ForgetProducers command) {
         RaftGroupHandle group = machine.group();
         group.propose(PartitionLogCommandCodec.encode(command, group.clusterLevel()), List.of())
                 .whenComplete((reply, failure) -> {
                     if (failure == null) {
-                        leader.forgotten(command);
+                        leader.expired(command);
                         LOG.debug("partition {}: producers idle since offset {} expired", id, command.belowOffset());
                     } else {
                         LOG.debug(

@@ -23,7 +23,7 @@ final class ProducerSequence {
     private @Nullable LatestTransaction transaction;
 
     ProducerSequence(short epoch) {
-        // Where producers are many, most write one batch.
+        // A small deque, because where there are many producers, most write one batch.
         this(epoch, new ArrayDeque<>(1), null, RecordBatch.NO_TIMESTAMP);
     }
 
@@ -51,7 +51,7 @@ final class ProducerSequence {
         return new ProducerSequence(epoch, new ArrayDeque<>(newest), transaction, lastTimestamp);
     }
 
-    /** Its latest transaction here; null if it had none. */
+    /** The producer's latest transaction in this partition; null if it had none. */
     @Nullable
     LatestTransaction transaction() {
         return transaction;
@@ -68,7 +68,7 @@ final class ProducerSequence {
                 : admission;
     }
 
-    /** Records may go to the open transaction, or begin a later one than the last that ended. */
+    /** Records may join the open transaction, or begin one with a higher number than the last. */
     private boolean fitsTransaction(@Nullable TransactionPart part) {
         LatestTransaction latest = transaction;
         if (latest == null || part == null) {
@@ -92,7 +92,7 @@ final class ProducerSequence {
             return batch.baseSequence() == 0 ? Admission.ACCEPTED : outOfOrder(batch, 0);
         }
         if (newest.isEmpty() && batch.baseSequence() != 0) {
-            // Only a marker is left of it.
+            // The partition has only a marker of this producer, and no sequence.
             return unknown(batch);
         }
         RecentBatch same = find(batch);
@@ -103,7 +103,7 @@ final class ProducerSequence {
         if (batch.baseSequence() == expected) {
             return Admission.ACCEPTED;
         }
-        // A batch that overlaps a remembered one is no retry: some of its records may be new.
+        // A batch that overlaps a cached one is not a retry: some of its records may be new.
         int last = Sequences.plus(batch.baseSequence(), batch.count() - 1);
         return newest.size() == Sequences.REMEMBERED_BATCHES
                         && isBehind(last, newest.getFirst().baseSequence())
@@ -151,7 +151,7 @@ final class ProducerSequence {
         return transaction != null && transaction.open();
     }
 
-    /** Whether it has appended nothing at or beyond an offset, and may be forgotten. */
+    /** Whether the producer may expire: it has no open transaction, and appended nothing at or beyond the offset. */
     boolean isIdleSince(long offset) {
         return !isOpen() && lastOffset() < offset;
     }

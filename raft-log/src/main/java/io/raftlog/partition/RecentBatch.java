@@ -5,6 +5,6 @@ package io.raftlog.partition;
  *
  * <p>Immutable.
  *
- * @param baseOffset the offset that the retry is answered with
+ * @param baseOffset the offset that is returned for a retry
  */
 public record RecentBatch(int baseSequence, int count, long baseOffset) {}

@@ -1,13 +1,13 @@
 package io.raftlog.partition;
 
 /**
- * The decision on a producer's transaction, as a partition with its records has to carry it out.
+ * The outcome of a producer's transaction, which a partition records with a marker.
  *
  * <p>Immutable.
  *
- * @param producerEpoch earlier epochs of the producer are refused from then on
+ * @param producerEpoch earlier epochs of the producer are fenced
  * @param number see {@link TransactionPart}
  * @param committed false to abort
- * @param timestampMs of the marker
+ * @param timestampMs the marker's timestamp
  */
 public record TransactionEnd(long producerId, short producerEpoch, long number, boolean committed, long timestampMs) {}

@@ -4,12 +4,12 @@ import io.raftlog.record.TransactionMarker;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a batch has to do with its producer's transaction.
+ * The role of a batch in its producer's transaction.
  *
  * <p>Immutable.
  *
- * @param number counts the producer's transactions, so that a batch that arrives after the end of its transaction does
- *     not begin another
+ * @param number increases with each transaction of the producer, so that a batch that arrives after the end of its
+ *     transaction does not begin another
  * @param marker null if the batch has records of the transaction; else it ends the transaction
  */
 public record TransactionPart(long number, @Nullable TransactionMarker marker) {}

@@ -12,7 +12,7 @@ import java.util.Map;
  * <p>Confined to its {@link PartitionLeader}.
  */
 final class UnknownProducers {
-    /** A producer that is dropped for another one needs one more retry. */
+    /** An evicted producer needs one more retry. */
     private static final int MAX_PRODUCERS = 16_384;
 
     private record Earliest(short epoch, int sequence, boolean allowed) {}

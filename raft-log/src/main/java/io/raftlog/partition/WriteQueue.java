@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Passes entries from the thread that appends to the Raft log to the log's writer thread. The first holds the Raft
- * log's lock and must not block; the second writes everything that has gathered with one write and one fsync.
+ * log's lock and must not block; the second writes all queued entries with one write and one fsync.
  *
  * <p>The partition log follows the Raft log by offsets alone. An entry that begins below the end of the partition log
  * replaces what is there: entries that conflicted with a new leader's (Raft §5.3), or bytes that reached the disk
@@ -35,9 +35,9 @@ final class WriteQueue {
     private final ArrayDeque<Pending> queue = new ArrayDeque<>();
     /** End offset of the log including queued entries. */
     private long endOffset;
-    /** Last entry taken out of the queue; if a later truncation was taken, the last one before it. -1 at first. */
+    /** The last dequeued entry, or the entry before the last dequeued truncation; -1 at first. */
     private long taken = -1;
-    /** Whether the next entry may overwrite bytes; used by the writer thread. True after opening, see above. */
+    /** Whether the next entry may overwrite bytes: after opening and after a truncation. Used by the writer thread. */
     private boolean mayReplace = true;
 
     WriteQueue(PartitionLog log) {
@@ -50,10 +50,7 @@ final class WriteQueue {
         return endOffset;
     }
 
-    /**
-     * All entries of the Raft log are applied and end here. Anything beyond it was left by a crash and is not part of
-     * the log.
-     */
+    /** Sets the end offset once all entries of the Raft log are applied. Bytes beyond it were left by a crash. */
     synchronized void settleEnd(long offset) {
         endOffset = offset;
     }
@@ -128,7 +125,7 @@ final class WriteQueue {
         return result;
     }
 
-    /** Entries at or beyond a queued truncation do not count: the Raft log has others there by now. */
+    /** Entries at or beyond a queued truncation do not count, because the Raft log has replaced them. */
     private synchronized long onDisk() {
         long last = taken;
         for (Pending pending : queue) {

@@ -7,7 +7,7 @@
  *            offset and sequence,             entered the Raft log: its bytes go to disk
  *            decided ahead of commit                         │
  *                                                            ▼ a majority has them
- *  answer ◄─────────────────────────────── PartitionStateMachine.apply ─► AppliedCommands: the PartitionState
+ *  result ◄─────────────────────────────── PartitionStateMachine.apply ─► AppliedCommands: the PartitionState
  *  fetch  ◄─ PartitionReplica ◄─ HighWatermark ◄─────────────┘
  * </pre>
  *

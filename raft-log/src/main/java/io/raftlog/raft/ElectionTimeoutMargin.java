@@ -5,14 +5,14 @@ package io.raftlog.raft;
  * cores. With the timeout of a single election, candidates would compete with leaders that were just elected.
  */
 public final class ElectionTimeoutMargin {
-    private static final long EACH_MS = 15;
-    /** Limit, so that groups that cannot elect a leader do not delay the others. */
-    private static final long MOST_MS = 1_000;
+    private static final long PER_GROUP_MS = 15;
+    /** The margin is limited, so that groups that cannot elect a leader do not delay the others. */
+    private static final long MAX_MS = 1_000;
 
     private ElectionTimeoutMargin() {}
 
     /** @param leaderless number of groups without a leader, including the one in question */
     public static long extraMs(int leaderless) {
-        return Math.min(MOST_MS, Math.max(0, leaderless - 1) * EACH_MS);
+        return Math.min(MAX_MS, Math.max(0, leaderless - 1) * PER_GROUP_MS);
     }
 }

@@ -8,6 +8,6 @@ import java.util.Optional;
 public interface EntryCheck {
     EntryCheck NOTHING = (entry, command) -> Optional.empty();
 
-    /** What is wrong with the entry; empty if nothing is. */
+    /** Returns the problem with the entry; empty if it is valid. */
     Optional<String> problemWith(EntryPosition entry, ByteBuffer command);
 }

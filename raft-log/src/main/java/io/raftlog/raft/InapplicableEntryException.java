@@ -6,7 +6,7 @@ import java.nio.channels.ClosedChannelException;
 
 /**
  * A committed entry that the state machine cannot apply. Every replica has it and would fail again after a restart, so
- * a node that meets one stays down instead of skipping it.
+ * a node that encounters one stays down instead of skipping it.
  */
 public final class InapplicableEntryException extends RuntimeException {
     private static final long serialVersionUID = 1L;

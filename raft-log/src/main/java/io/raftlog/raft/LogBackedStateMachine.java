@@ -24,7 +24,7 @@ public interface LogBackedStateMachine extends ReplicatedStateMachine {
     boolean admits(long term, ByteBuffer command);
 
     /**
-     * Whether the Raft log starts a new file with this command, which has no data. Only whole files are purged, so
+     * Whether the Raft log rolls to a new file before this command, which has no data. Only whole files are purged, so
      * earlier entries can then be purged without waiting for more entries. Called under the Raft log's lock, on every
      * replica.
      */
@@ -32,7 +32,10 @@ public interface LogBackedStateMachine extends ReplicatedStateMachine {
         return false;
     }
 
-    /** The entry entered the Raft log of this replica, committed or not: keep its data for the next flush. */
+    /**
+     * Called when an entry is appended to this replica's Raft log, before its commit. Queues its data for the next
+     * flush.
+     */
     void write(EntryPosition position, ByteBuffer command, List<ByteBuffer> data);
 
     /**

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe.
  */
 public interface RaftGroupHandle {
-    /** Longest command, without its data; longer ones are rejected. */
+    /** Size of the largest command, without its data. Larger ones are rejected. */
     int MAX_COMMAND_BYTES = 1536 << 10;
 
     /**
@@ -32,8 +32,9 @@ public interface RaftGroupHandle {
     CompletableFuture<Void> readBarrier();
 
     /**
-     * Tells the other replicas that the entries up to this one, inclusive, are committed, as soon as they have them on
-     * disk. Otherwise they learn it with the next entry or heartbeat (Raft §5.3). Does nothing if this node does not lead.
+     * Notifies the other replicas that the entries up to this one, inclusive, are committed, as soon as they have them
+     * on disk. Otherwise they learn it with the next entry or heartbeat (Raft §5.3). Does nothing if this node does not
+     * lead.
      *
      * @param index of an entry that this node has applied
      */

@@ -15,12 +15,12 @@ import java.time.Duration;
  */
 public record RaftLogPolicy(int segmentBytes, Duration checkpointInterval, long lagBytes) {
     /**
-     * An entry without its data takes some hundred bytes, and all are parsed at every start. A mebibyte is a few
-     * thousand entries and even more batches.
+     * An entry without its data takes some hundred bytes, and all are parsed at every start. One MiB holds a few
+     * thousand entries.
      */
     public static final RaftLogPolicy DEFAULT = new RaftLogPolicy(1 << 20, Duration.ofSeconds(30), 4 << 20);
 
-    /** Keeping data costs more disk space than keeping its entry, but it need not be read at a start. */
+    /** Retained data costs more disk space than its entry, but is not read at startup. */
     private static final int DATA_PER_HEADER_BYTE = 64;
 
     public RaftLogPolicy {

@@ -2,12 +2,12 @@ package io.raftlog.raft;
 
 /** What another node knows about a Raft group. */
 public enum RemoteGroupState {
-    /** It did not answer. */
+    /** The node did not respond. */
     UNREACHABLE,
-    /** It does not know the group. */
+    /** The node does not know the group. */
     ABSENT,
-    /** It has a replica whose Raft log has never had an entry. */
+    /** The node has a replica whose Raft log has never had an entry. */
     EMPTY,
-    /** Its Raft log has entries: the group was in use before. */
+    /** The node's Raft log has entries, so the group was in use before. */
     WRITTEN
 }

@@ -4,7 +4,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * What this node's replica of a group knows that matters for elections.
+ * The state of a local replica that matters for elections.
  *
  * <p>Immutable.
  *

@@ -14,7 +14,7 @@ import java.util.Optional;
  * invariant and halts the process: skipping an entry would let replicas diverge silently.
  */
 public interface ReplicatedStateMachine {
-    /** Longest command that is proposed. Each group allocates a buffer of this size. */
+    /** Size of the largest command that is proposed. Each group allocates a buffer of this size. */
     default int maxCommandBytes() {
         return RaftGroupHandle.MAX_COMMAND_BYTES;
     }
@@ -43,7 +43,7 @@ public interface ReplicatedStateMachine {
      */
     ByteBuffer apply(EntryPosition position, ByteBuffer command);
 
-    /** Passes an entry without a command, which Raft itself has appended. */
+    /** Called in place of {@link #apply} for an entry without a command, which Raft itself has appended. */
     default void passed(EntryPosition position) {}
 
     /**
@@ -71,11 +71,11 @@ public interface ReplicatedStateMachine {
 
     /**
      * Whether the data of all entries before these is due for deletion. It is then not kept for a member that lacks it
-     * and stays away: {@link #seed seeding} that member costs no more.
+     * and is down: {@link #seed seeding} that member costs no more.
      *
      * @param commands those from some entry on, oldest first; valid during this call
      */
-    default boolean isUnwantedBefore(Iterator<ByteBuffer> commands) {
+    default boolean isObsoleteBefore(Iterator<ByteBuffer> commands) {
         return false;
     }
 
@@ -109,8 +109,8 @@ public interface ReplicatedStateMachine {
     }
 
     /**
-     * The state as bytes, for a replica that asks for it with {@link RaftHost#fetchState}. It is kept in memory while it
-     * is sent and must not exceed 1 GiB. Empty if the state is too large for that.
+     * The state as bytes, for a replica that fetches it with {@link RaftHost#fetchState}. It is kept in memory while it
+     * is sent and must not exceed 1 GiB. Empty if the state machine does not support this.
      */
     default Optional<ByteBuffer> stateBytes() {
         return Optional.empty();

@@ -28,10 +28,10 @@ class BatchRunTest {
 
     @Test
     void holesAndOverlapsAreRefused() {
-        refused(5, List.of(span(6, 8, 100)), bytes(100), "offset 5 must follow");
-        refused(5, List.of(span(4, 8, 100)), bytes(100), "offset 5 must follow");
-        refused(5, List.of(span(5, 8, 100), span(9, 10, 100)), bytes(200), "offset 8 must follow");
-        refused(5, List.of(span(5, 8, 100), span(7, 10, 100)), bytes(200), "offset 8 must follow");
+        refused(5, List.of(span(6, 8, 100)), bytes(100), "offset 5 is expected");
+        refused(5, List.of(span(4, 8, 100)), bytes(100), "offset 5 is expected");
+        refused(5, List.of(span(5, 8, 100), span(9, 10, 100)), bytes(200), "offset 8 is expected");
+        refused(5, List.of(span(5, 8, 100), span(7, 10, 100)), bytes(200), "offset 8 is expected");
     }
 
     @Test

@@ -23,7 +23,7 @@ final class Batches {
         }
     }
 
-    /** A batch whose records have these timestamps, and values that bring each to about {@code valueBytes}. */
+    /** A batch with one record per timestamp, each with a value of {@code valueBytes}. */
     static Batch batch(long baseOffset, int valueBytes, long... timestamps) {
         SimpleRecord[] records = new SimpleRecord[timestamps.length];
         List<Long> times = new ArrayList<>();
@@ -41,7 +41,7 @@ final class Batches {
                 new BatchSpan(baseOffset, baseOffset + records.length, bytes.remaining(), maxTimestamp), bytes, times);
     }
 
-    /** The end of an aborted transaction that had only records before this offset, or none. */
+    /** The abort marker of a transaction that began at the offset before, or at 0. */
     static Batch abort(long offset, long timestamp) {
         long first = Math.max(0, offset - 1);
         ByteBuffer bytes = new TransactionMarker(false, first, offset + 1).toBatch(9, (short) 0, timestamp);

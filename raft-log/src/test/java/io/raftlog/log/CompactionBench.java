@@ -16,7 +16,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Whether compaction keeps up: one thread writes updates of random keys at a fixed rate, another compacts the same log as a
+ * Measures whether compaction keeps up: one thread writes updates of random keys at a fixed rate, another compacts the
+ * same log as a
  * node would. Not a test; run it by hand:
  *
  * <pre>

@@ -23,7 +23,8 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
 /**
- * However a log was written and compacted, it has the same latest value for each key as the list of all its records.
+ * After any sequence of appends and compactions, a log has the same latest value for each key as the list of all its
+ * records.
  */
 class CompactionProperties {
     private static final Path DIRECTORY = Path.of("/partition");
@@ -44,7 +45,7 @@ class CompactionProperties {
     }
 
     @Property(tries = 600)
-    void aPowerCutInTheMiddleOfACleaningLeavesALogThatTellsTheSame(
+    void aPowerCutDuringCompactionKeepsTheLatestValueOfEachKey(
             @ForAll long seed,
             @ForAll @IntRange(min = 150, max = 1_500) int segmentBytes,
             @ForAll @IntRange(max = 40) int operations,
@@ -90,7 +91,7 @@ class CompactionProperties {
         private final SimulatedDisk disk = new SimulatedDisk();
         private final List<Entry> model = new ArrayList<>();
         /** The time of the first compaction that could have read the tombstone at an offset. */
-        private final Map<Long, Long> firstMet = new HashMap<>();
+        private final Map<Long, Long> firstCompactedMs = new HashMap<>();
 
         private PartitionLog log;
         private long nowMs = 1_000;
@@ -143,17 +144,17 @@ class CompactionProperties {
         }
 
         private CleaningResult clean(long endOffset) throws IOException {
-            meets(endOffset);
+            recordCompaction(endOffset);
             CleaningResult result = cleaner.clean(log, endOffset, DELETE_RETENTION_MS, nowMs);
-            assertEachKeyIsThereOnce(result.progress().firstDirtyOffset());
+            assertKeysAreUnique(result.progress().firstDirtyOffset());
             return result;
         }
 
-        private void meets(long endOffset) {
+        private void recordCompaction(long endOffset) {
             cleanedBelow = Math.max(cleanedBelow, endOffset);
             model.stream()
                     .filter(entry -> entry.isTombstone() && entry.offset() < endOffset)
-                    .forEach(entry -> firstMet.putIfAbsent(entry.offset(), nowMs));
+                    .forEach(entry -> firstCompactedMs.putIfAbsent(entry.offset(), nowMs));
         }
 
         void cleanEverything() throws IOException {
@@ -164,7 +165,7 @@ class CompactionProperties {
         }
 
         void cleanUntilPowerCut(int operations) throws IOException {
-            meets(log.endOffset());
+            recordCompaction(log.endOffset());
             log.roll();
             disk.crashAfter(operations);
             try {
@@ -196,7 +197,7 @@ class CompactionProperties {
         }
 
         /** In the compacted part every key has at most one record. */
-        private void assertEachKeyIsThereOnce(long cleanEnd) throws IOException {
+        private void assertKeysAreUnique(long cleanEnd) throws IOException {
             Set<String> seen = new HashSet<>();
             for (Entry entry : KeyedLog.entries(log)) {
                 if (entry.offset() < cleanEnd) {
@@ -213,16 +214,16 @@ class CompactionProperties {
             left.forEach(entry -> byOffset.put(entry.offset(), entry));
             assertThat(left).as("nothing twice").hasSize(byOffset.size());
             for (Entry written : model) {
-                Entry there = byOffset.remove(written.offset());
-                if (there == null) {
+                Entry found = byOffset.remove(written.offset());
+                if (found == null) {
                     assertThat(mayBeGone(written)).as("%s is gone", written).isTrue();
                 } else {
-                    assertThat(there).isEqualTo(written);
+                    assertThat(found).isEqualTo(written);
                 }
             }
             assertThat(byOffset).as("nothing that was not written").isEmpty();
             assertThat(KeyedLog.stateAfter(left)).isEqualTo(KeyedLog.stateAfter(model));
-            searchSomeTime(left);
+            checkRandomTimeSearch(left);
         }
 
         private boolean mayBeGone(Entry entry) {
@@ -233,11 +234,12 @@ class CompactionProperties {
                     .anyMatch(later -> later.offset() > entry.offset()
                             && later.offset() < cleanedBelow
                             && entry.key().equals(later.key()));
-            Long met = firstMet.get(entry.offset());
-            return superseded || (entry.isTombstone() && met != null && nowMs >= met + DELETE_RETENTION_MS);
+            Long compactedMs = firstCompactedMs.get(entry.offset());
+            return superseded
+                    || (entry.isTombstone() && compactedMs != null && nowMs >= compactedMs + DELETE_RETENTION_MS);
         }
 
-        private void searchSomeTime(List<Entry> left) throws IOException {
+        private void checkRandomTimeSearch(List<Entry> left) throws IOException {
             long time = random.nextLong(1_000, nowMs + 30);
             Optional<FoundOffset> expected = left.stream()
                     .filter(entry -> entry.timestamp() >= time)

@@ -17,6 +17,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
@@ -43,10 +44,10 @@ class ConcurrencyTest {
         AtomicLong batchesRead = new AtomicLong();
         AtomicLong committed = new AtomicLong();
         try (PartitionLog log = PartitionLog.open(directory, SETTINGS)) {
-            List<Future<?>> reading = startReaders(() -> readSomewhere(log, committed.get(), batchesRead));
+            List<Future<?>> reading = startReaders(() -> readAtRandomOffset(log, committed.get(), batchesRead));
             Random random = new Random(1);
 
-            for (int i = 0; (i < 1_500 || batchesRead.get() < 1_000) && allAtWork(reading); i++) {
+            for (int i = 0; (i < 1_500 || batchesRead.get() < 1_000) && noneFailed(reading); i++) {
                 long base = log.endOffset();
                 // Sizes differ, so that other batches begin at other positions after a truncation.
                 Batches.append(
@@ -82,7 +83,7 @@ class ConcurrencyTest {
             });
 
             // Enough for several rolls, so that directories are synced too.
-            while ((reads.get() < 1_000 || batches.size() < 200) && allAtWork(reading)) {
+            while ((reads.get() < 1_000 || batches.size() < 200) && noneFailed(reading)) {
                 Thread.currentThread().interrupt();
                 batches.addAll(Batches.appendSingly(log, 1, 100));
                 log.flush();
@@ -135,13 +136,14 @@ class ConcurrencyTest {
     }
 
     /** False once a reader has failed. */
-    private static boolean allAtWork(List<Future<?>> reading) {
+    private static boolean noneFailed(List<Future<?>> reading) {
         return reading.stream().noneMatch(Future::isDone);
     }
 
-    private static void readSomewhere(PartitionLog log, long committed, AtomicLong batchesRead) throws IOException {
+    private static void readAtRandomOffset(PartitionLog log, long committed, AtomicLong batchesRead)
+            throws IOException {
         long start = log.startOffset();
-        long offset = start + (long) (Math.random() * (log.endOffset() - start));
+        long offset = start + (long) (ThreadLocalRandom.current().nextDouble() * (log.endOffset() - start));
         try {
             long next = -1;
             for (RecordBatch batch : RecordBatches.in(Batches.read(log, offset, committed, 3_000))) {

@@ -128,7 +128,7 @@ class CrashConsistencyProperties {
         assertThat(checked[0]).isPositive();
     }
 
-    /** Opens the log with a power cut at some step; tries again if the opening completes. */
+    /** Opens the log with a power cut at a random step, unless the recovery completes before it. */
     private static SimulatedDisk crashDuringRecovery(SimulatedDisk disk, Random random) throws IOException {
         int last = random.nextInt(12);
         int[] steps = {0};
@@ -153,7 +153,7 @@ class CrashConsistencyProperties {
     }
 
     @Property(tries = 100)
-    void nothingIsFlushedAnyMoreOnceAForceHasFailed(@ForAll long seed) throws IOException {
+    void everyFlushFailsOnceAForceHasFailed(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         SimulatedDisk disk = new SimulatedDisk();
         LogLedger ledger = new LogLedger(DIRECTORY, SETTINGS, disk, random);

@@ -22,7 +22,7 @@ class CrashProperties {
     private static final LogSettings SETTINGS = new LogSettings(700, 150);
 
     @Property(tries = 500)
-    void whatWasFlushedSurvivesAPowerCutAtAnyMoment(
+    void flushedBatchesSurviveAPowerCutAtAnyMoment(
             @ForAll long seed, @ForAll @IntRange(max = 120) int operations, @ForAll boolean unforcedIsAllLost)
             throws IOException {
         Random random = new Random(seed);
@@ -61,7 +61,7 @@ class CrashProperties {
     }
 
     @Example
-    void whatWasNotFlushedMayBeLost() throws IOException {
+    void unflushedBatchesMayBeLost() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         PartitionLog log = PartitionLog.open(DIRECTORY, SETTINGS, disk);
         Batches.appendSingly(log, 1, 10);

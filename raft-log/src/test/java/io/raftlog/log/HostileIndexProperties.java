@@ -63,15 +63,15 @@ class HostileIndexProperties {
                         SegmentFiles.baseOfIndex(file.getFileName().toString()).isPresent())
                 .sorted()
                 .toList();
-        Path hit = indexes.get(random.nextInt(indexes.size()));
-        byte[] written = FILES.getOrDefault(hit, new byte[0]);
+        Path damaged = indexes.get(random.nextInt(indexes.size()));
+        byte[] written = FILES.getOrDefault(damaged, new byte[0]);
         byte[] garbled = damage.apply(written);
         // A time index without its last whole entries cannot be detected.
-        Assume.that(!hit.toString().endsWith(".timeindex")
+        Assume.that(!damaged.toString().endsWith(".timeindex")
                 || garbled.length >= written.length
                 || garbled.length % TIME_ENTRY_BYTES != 0);
 
-        assertThatAllIsFound(diskWith(hit, garbled), checkpointed);
+        assertAllRecordsAreFound(diskWith(damaged, garbled), checkpointed);
     }
 
     /** Each entry is wrong, but the entries still ascend. */
@@ -90,14 +90,14 @@ class HostileIndexProperties {
                         byte[] wrong = file.getValue().clone();
                         ByteBuffer.wrap(wrong)
                                 .putInt(entry + field, ByteBuffer.wrap(wrong).getInt(entry + field) + change);
-                        assertThatAllIsFound(diskWith(file.getKey(), wrong), true);
+                        assertAllRecordsAreFound(diskWith(file.getKey(), wrong), true);
                     }
                 }
             }
         }
     }
 
-    private static void assertThatAllIsFound(SimulatedDisk disk, boolean checkpointed) throws IOException {
+    private static void assertAllRecordsAreFound(SimulatedDisk disk, boolean checkpointed) throws IOException {
         long end = BATCHES.get(BATCHES.size() - 1).span().nextOffset();
         try (PartitionLog log =
                 PartitionLog.open(DIRECTORY, SETTINGS, disk, new CheckpointedExtent(0, checkpointed ? end : 0))) {

@@ -20,15 +20,15 @@ class LogAccessTest {
     void afterAFailedWriteAllChangesFail() throws IOException {
         assertThatThrownBy(() -> access.write(this::fail)).hasMessage("the disk is full");
 
-        assertAllAreTurnedAway("failed before");
+        assertAllChangesFail("failed before");
         assertThat(access.hasFailed()).isTrue();
     }
 
     @Test
     void afterFailedMaintenanceAllChangesFail() throws IOException {
-        assertThatThrownBy(() -> access.keepUp(this::fail)).hasMessage("the disk is full");
+        assertThatThrownBy(() -> access.maintain(this::fail)).hasMessage("the disk is full");
 
-        assertAllAreTurnedAway("failed before");
+        assertAllChangesFail("failed before");
     }
 
     @Test
@@ -44,19 +44,19 @@ class LogAccessTest {
     void afterAFailedNestedWriteAllChangesFail() {
         assertThatThrownBy(() -> access.withoutWrites(() -> access.write(this::fail)));
 
-        assertAllAreTurnedAway("failed before");
+        assertAllChangesFail("failed before");
     }
 
     @Test
     void writerAndMaintenanceRunAtTheSameTime() throws IOException {
-        CompletableFuture<Void> kept = new CompletableFuture<>();
+        CompletableFuture<Void> maintained = new CompletableFuture<>();
 
         access.write(() -> {
-            CompletableFuture.runAsync(() -> keepUp("kept up")).thenAccept(kept::complete);
-            kept.join();
+            CompletableFuture.runAsync(() -> maintain("maintained")).thenAccept(maintained::complete);
+            maintained.join();
         });
 
-        assertThat(done).containsExactly("kept up");
+        assertThat(done).containsExactly("maintained");
     }
 
     @Test
@@ -65,7 +65,7 @@ class LogAccessTest {
         access.close(() -> done.add("closed again"));
 
         assertThat(done).containsExactly("closed");
-        assertAllAreTurnedAway("orders-0 is closed");
+        assertAllChangesFail("orders-0 is closed");
     }
 
     @Test
@@ -77,15 +77,15 @@ class LogAccessTest {
         assertThat(done).containsExactly("closed");
     }
 
-    private void assertAllAreTurnedAway(String why) {
-        List<LogAccess.Work> untouched = List.of(
+    private void assertAllChangesFail(String message) {
+        List<LogAccess.Work> changes = List.of(
                 () -> access.write(() -> done.add("written")),
-                () -> access.withoutWrites(() -> done.add("looked")),
-                () -> access.keepUp(() -> done.add("kept up")));
+                () -> access.withoutWrites(() -> done.add("inspected")),
+                () -> access.maintain(() -> done.add("maintained")));
         List<String> before = List.copyOf(done);
 
-        for (LogAccess.Work work : untouched) {
-            assertThatThrownBy(work::run).isInstanceOf(IOException.class).hasMessageContaining(why);
+        for (LogAccess.Work work : changes) {
+            assertThatThrownBy(work::run).isInstanceOf(IOException.class).hasMessageContaining(message);
         }
         assertThat(done).isEqualTo(before);
     }
@@ -94,9 +94,9 @@ class LogAccessTest {
         throw new IOException("the disk is full");
     }
 
-    private void keepUp(String what) {
+    private void maintain(String what) {
         try {
-            access.keepUp(() -> done.add(what));
+            access.maintain(() -> done.add(what));
         } catch (IOException e) {
             throw new AssertionError(e);
         }

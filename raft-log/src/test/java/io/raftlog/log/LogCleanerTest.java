@@ -58,7 +58,7 @@ class LogCleanerTest {
     }
 
     @Test
-    void aReadGoesOnPastEmptyBatchesToTheNextRecord() throws IOException {
+    void aReadSkipsEmptyBatchesToTheNextRecord() throws IOException {
         PartitionLog log = open();
         put(log, "a", "1");
         put(log, "b", "1");
@@ -93,8 +93,8 @@ class LogCleanerTest {
             KeyedLog.append(log, CompressionCodec.NONE, List.of(untimed, untimed));
             Files.setLastModifiedTime(log.view().active().path(), FileTime.fromMillis(5_000));
 
-            assertThat(policy.ends(log.segments().get(0), 6_000)).isFalse();
-            assertThat(policy.ends(log.segments().get(0), 6_001)).isTrue();
+            assertThat(policy.shouldRoll(log.segments().get(0), 6_000)).isFalse();
+            assertThat(policy.shouldRoll(log.segments().get(0), 6_001)).isTrue();
             log.roll();
             assertThat(cleaner.clean(log, 2, 0, 0).removedRecords()).isOne();
 
@@ -104,7 +104,7 @@ class LogCleanerTest {
     }
 
     @Test
-    void smallSegmentsBecomeOne() throws IOException {
+    void smallSegmentsAreMerged() throws IOException {
         PartitionLog log = open();
         for (int i = 0; i < 6; i++) {
             put(log, "key-" + i, "v");
@@ -129,13 +129,13 @@ class LogCleanerTest {
 
         CleaningResult first = cleaner.clean(log, 2, 100, 1_000);
         assertThat(KeyedLog.entries(log)).extracting(Entry::offset).containsExactly(1L);
-        assertThat(first.progress().earliestTombstoneEndMs()).isEqualTo(1_100);
+        assertThat(first.progress().earliestDeleteHorizonMs()).isEqualTo(1_100);
         cleaner.clean(log, 2, 100, 1_099);
         assertThat(KeyedLog.entries(log)).hasSize(1);
         CleaningResult last = cleaner.clean(log, 2, 100, 1_100);
 
         assertThat(KeyedLog.entries(log)).isEmpty();
-        assertThat(last.progress().earliestTombstoneEndMs()).isEqualTo(CompactionProgress.NO_TOMBSTONE);
+        assertThat(last.progress().earliestDeleteHorizonMs()).isEqualTo(CompactionProgress.NO_TOMBSTONE);
         assertThat(log.endOffset()).isEqualTo(2);
     }
 
@@ -175,7 +175,7 @@ class LogCleanerTest {
     }
 
     @Test
-    void progressIsKnownAfterARestart() throws IOException {
+    void progressSurvivesARestart() throws IOException {
         PartitionLog log = open();
         put(log, "a", "1");
         log.roll();
@@ -219,7 +219,7 @@ class LogCleanerTest {
 
         assertThat(Arrays.equals(disk.contentOf(first), bytes)).isTrue();
         assertThat(disk.list(directory)).noneMatch(name -> name.endsWith(".cleaned"));
-        put(damaged, "b", "goes on");
+        put(damaged, "b", "still writable");
     }
 
     @Test
@@ -237,7 +237,7 @@ class LogCleanerTest {
         assertThat(found.read()).isEqualTo(before);
         assertThat(log.view().segments().get(0)).isNotSameAs(old);
         found.close();
-        assertThat(old.hold()).isFalse();
+        assertThat(old.retain()).isFalse();
     }
 
     @Test

@@ -60,9 +60,9 @@ class PartitionLogModelProperties {
             assertThat(log.endOffset()).isEqualTo(end);
             assertThat(log.sizeBytes()).isEqualTo(sizeOfModel());
             for (int i = 0; i < 5; i++) {
-                readSomewhere();
-                readExactlySomewhere();
-                searchSomeTime();
+                checkRandomRead();
+                checkRandomExactRead();
+                checkRandomTimeSearch();
             }
         }
 
@@ -115,7 +115,7 @@ class PartitionLogModelProperties {
             assertThat(firstLeft).isEqualTo(start);
         }
 
-        private void readSomewhere() throws IOException {
+        private void checkRandomRead() throws IOException {
             long offset = random.nextLong(end + 2);
             long endOffset = random.nextLong(end + 3);
             int maxBytes = random.nextInt(1_500);
@@ -146,7 +146,7 @@ class PartitionLogModelProperties {
             assertThat(Batches.bytesOf(read)).isEqualTo(Batches.bytesOf(expected.subList(0, batches)));
         }
 
-        private void readExactlySomewhere() throws IOException {
+        private void checkRandomExactRead() throws IOException {
             if (model.isEmpty()) {
                 return;
             }
@@ -158,7 +158,7 @@ class PartitionLogModelProperties {
             assertThat(read).isEqualTo(batch.buffer().slice(0, length));
         }
 
-        private void searchSomeTime() throws IOException {
+        private void checkRandomTimeSearch() throws IOException {
             long timestamp = random.nextLong(-1, 210);
             long from = random.nextLong(end + 1);
             long endOffset = random.nextLong(end + 1);

@@ -128,7 +128,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void bytesThatAreNotThereAreNamedWithFileAndPosition() throws IOException {
+    void missingBytesAreReportedWithFileAndPosition() throws IOException {
         try (PartitionLog log = PartitionLog.open(directory, SETTINGS)) {
             append(log, batch(0, 10, 1, 2));
 

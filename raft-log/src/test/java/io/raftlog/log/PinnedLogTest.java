@@ -62,7 +62,7 @@ class PinnedLogTest {
     }
 
     @Test
-    void verifyStopsWhenTheThrottleSaysSo() throws IOException {
+    void verifyStopsWhenTheThrottleReturnsFalse() throws IOException {
         List<Path> files = logFiles();
         Path last = files.get(files.size() - 1);
         byte[] flipped = disk.contentOf(last);
@@ -87,10 +87,10 @@ class PinnedLogTest {
         return bytes;
     }
 
-    private void verify(IoThrottle pace) throws IOException {
+    private void verify(IoThrottle throttle) throws IOException {
         try (PartitionLog log = PartitionLog.open(directory, SETTINGS, disk, new CheckpointedExtent(0, end));
                 PinnedLog pinned = log.pin(end)) {
-            pinned.verify(pace);
+            pinned.verify(throttle);
         }
     }
 

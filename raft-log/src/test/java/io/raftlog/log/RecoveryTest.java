@@ -80,7 +80,7 @@ class RecoveryTest {
         }
     }
 
-    /** The format's CRC does not cover the leader epoch, and nothing else says what it must be. */
+    /** The CRC does not cover the leader epoch, so a change there cannot be detected. */
     private static boolean isLeaderEpoch(int at) {
         return at >= 12 && at < 16;
     }
@@ -120,7 +120,7 @@ class RecoveryTest {
         assertThatThrownBy(() -> PartitionLog.open(directory, SETTINGS, disk)).isInstanceOf(CorruptLogException.class);
     }
 
-    /** Its segments may have been deleted up to any offset. */
+    /** Without that file, any prefix of the segments may have been deleted on purpose. */
     @Test
     void aLogWithoutAFirstSegmentFileGetsOneWhenItIsOpened() throws IOException {
         disk.delete(directory.resolve(FirstSegment.NAME));

@@ -29,35 +29,36 @@ class RetentionPolicyProperties {
         long start = policy.startOffset(segments, logStart, highWatermark, NOW);
 
         assertThat(start).isGreaterThanOrEqualTo(logStart);
-        List<SegmentInfo> held =
+        List<SegmentInfo> live =
                 segments.stream().filter(each -> each.nextOffset() > logStart).toList();
-        List<SegmentInfo> gone =
-                held.stream().filter(each -> each.nextOffset() <= start).toList();
-        assertThat(start == logStart || gone.get(gone.size() - 1).nextOffset() == start)
+        List<SegmentInfo> deleted =
+                live.stream().filter(each -> each.nextOffset() <= start).toList();
+        assertThat(start == logStart || deleted.get(deleted.size() - 1).nextOffset() == start)
                 .as("whole segments")
                 .isTrue();
-        assertThat(gone).allMatch(each -> each.nextOffset() <= highWatermark);
-        for (int count = 1; count <= gone.size(); count++) {
-            assertThat(oldEnough(held.subList(0, count), gone, retentionMs) || largeEnough(held, count, retentionBytes))
+        assertThat(deleted).allMatch(each -> each.nextOffset() <= highWatermark);
+        for (int count = 1; count <= deleted.size(); count++) {
+            assertThat(oldEnough(live.subList(0, count), deleted, retentionMs)
+                            || largeEnough(live, count, retentionBytes))
                     .as("%d segments gone", count)
                     .isTrue();
         }
-        if (gone.size() < held.size()) {
-            SegmentInfo first = held.get(gone.size());
+        if (deleted.size() < live.size()) {
+            SegmentInfo first = live.get(deleted.size());
             boolean byAge =
-                    isTimedAndOld(first, retentionMs) && gone.stream().allMatch(each -> isOld(each, retentionMs));
-            boolean bySize = largeEnough(held, gone.size() + 1, retentionBytes);
+                    isTimedAndOld(first, retentionMs) && deleted.stream().allMatch(each -> isOld(each, retentionMs));
+            boolean bySize = largeEnough(live, deleted.size() + 1, retentionBytes);
             assertThat(first.nextOffset() <= highWatermark && (byAge || bySize))
-                    .as("the first that stays")
+                    .as("the first retained segment")
                     .isFalse();
         }
     }
 
     /** Each segment is old, or has no timestamp and lies before an old one. */
-    private static boolean oldEnough(List<SegmentInfo> first, List<SegmentInfo> gone, long retentionMs) {
+    private static boolean oldEnough(List<SegmentInfo> first, List<SegmentInfo> deleted, long retentionMs) {
         return retentionMs >= 0
                 && first.stream().allMatch(each -> isOld(each, retentionMs))
-                && gone.stream().anyMatch(each -> isTimedAndOld(each, retentionMs));
+                && deleted.stream().anyMatch(each -> isTimedAndOld(each, retentionMs));
     }
 
     private static boolean isOld(SegmentInfo segment, long retentionMs) {
@@ -68,16 +69,16 @@ class RetentionPolicyProperties {
         return retentionMs >= 0 && segment.maxTimestamp() >= 0 && segment.maxTimestamp() < NOW - retentionMs;
     }
 
-    private static boolean largeEnough(List<SegmentInfo> held, int withoutFirst, long retentionBytes) {
-        long rest = held.subList(withoutFirst, held.size()).stream()
+    private static boolean largeEnough(List<SegmentInfo> live, int withoutFirst, long retentionBytes) {
+        long rest = live.subList(withoutFirst, live.size()).stream()
                 .mapToLong(SegmentInfo::sizeBytes)
                 .sum();
         return retentionBytes >= 0 && rest >= retentionBytes;
     }
 
     @Example
-    void forEverIsForEver() {
-        RetentionPolicy policy = new RetentionPolicy(RetentionPolicy.FOR_EVER, RetentionPolicy.FOR_EVER);
+    void unlimitedRetentionDeletesNothing() {
+        RetentionPolicy policy = new RetentionPolicy(RetentionPolicy.UNLIMITED, RetentionPolicy.UNLIMITED);
 
         assertThat(policy.startOffset(segments(new Random(1)), 7, Long.MAX_VALUE, Long.MAX_VALUE))
                 .isEqualTo(7);
@@ -106,7 +107,7 @@ class RetentionPolicyProperties {
                 .as("as far ahead as is allowed")
                 .isZero();
         assertThat(new RetentionPolicy(100, -1, 1_000).startOffset(segments.subList(0, 1), 0, 10, NOW))
-                .as("nothing behind it tells how old it is")
+                .as("no later segment bounds its age")
                 .isZero();
     }
 
@@ -115,9 +116,9 @@ class RetentionPolicyProperties {
         LogPolicy policy =
                 new LogPolicy(1_000, 1_000, Optional.of(new RetentionPolicy(100, -1, 1_000)), Optional.empty());
 
-        assertThat(policy.ends(new SegmentInfo(0, 10, 100, NOW + 1_001, NOW + 1_001, true), NOW))
+        assertThat(policy.shouldRoll(new SegmentInfo(0, 10, 100, NOW + 1_001, NOW + 1_001, true), NOW))
                 .isTrue();
-        assertThat(policy.ends(new SegmentInfo(0, 10, 100, NOW + 1_000, NOW + 1_000, true), NOW))
+        assertThat(policy.shouldRoll(new SegmentInfo(0, 10, 100, NOW + 1_000, NOW + 1_000, true), NOW))
                 .isFalse();
     }
 

@@ -35,8 +35,8 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * However a log was written, truncated, opened and compacted, readers of committed records see those of committed
- * transactions and no others.
+ * After any sequence of appends, truncations, restarts and compactions, a read-committed reader sees exactly the
+ * records of committed transactions.
  */
 class TransactionalLogProperties {
     private static final Path DIRECTORY = Path.of("/data/partitions/p");
@@ -63,7 +63,7 @@ class TransactionalLogProperties {
             }
         }
         scenario.endAll();
-        // Records go in the first pass, markers once their retention has passed.
+        // The first pass removes records; markers are removed once their retention has passed.
         for (int pass = 0; pass < 3; pass++) {
             scenario.compactAll();
             scenario.nowMs += DELETE_RETENTION_MS;
@@ -108,7 +108,7 @@ class TransactionalLogProperties {
 
         /** Records that a reader may see, in order. */
         private final List<Entry> committed = new ArrayList<>();
-        /** By producer. */
+        /** The batches of the open transactions, by producer. */
         private final Map<Long, List<Written>> open = new TreeMap<>();
 
         Scenario(Random random) throws IOException {
@@ -122,7 +122,7 @@ class TransactionalLogProperties {
                 case 0 -> append(-1);
                 case 1, 2, 3 -> end(producer, random.nextBoolean());
                 case 4 -> reopen();
-                case 5 -> truncateSomething();
+                case 5 -> appendAndTruncate();
                 default -> append(producer);
             }
         }
@@ -187,8 +187,10 @@ class TransactionalLogProperties {
             }
         }
 
-        /** An aborted transaction that a new leader does not know: written, sealed perhaps, and truncated. */
-        private void truncateSomething() throws IOException {
+        /**
+         * Writes aborted transactions and truncates them, as after a change of leader. The segment may roll in between.
+         */
+        private void appendAndTruncate() throws IOException {
             log.flush();
             long end = log.endOffset();
             boolean crashes = random.nextBoolean();
@@ -196,12 +198,12 @@ class TransactionalLogProperties {
                 log.saveIndexesBelow(end);
                 disk.syncDirectory(DIRECTORY);
             }
-            long stranger = 99;
+            long otherProducer = 99;
             for (int i = random.nextInt(3); i >= 0; i--) {
                 long at = log.endOffset();
-                ByteBuffer bytes = new TransactionMarker(false, at, at + 1).toBatch(stranger, (short) 0, nowMs);
+                ByteBuffer bytes = new TransactionMarker(false, at, at + 1).toBatch(otherProducer, (short) 0, nowMs);
                 bytes.put(0, RecordBatch.of(bytes).stampedPrefix(at, 1), 0, RecordBatch.PREFIX_BYTES);
-                write(bytes, new AbortedTransaction(stranger, at, at, at + 1));
+                write(bytes, new AbortedTransaction(otherProducer, at, at, at + 1));
             }
             if (random.nextBoolean()) {
                 log.flush();
@@ -291,7 +293,9 @@ class TransactionalLogProperties {
             scrub();
         }
 
-        /** Reads as Kafka's clients do: from any offset on, with a new list of aborted transactions in each answer. */
+        /**
+         * Reads as Kafka's clients do: from any offset on, with a new list of aborted transactions in each response.
+         */
         private List<Entry> readCommitted() throws IOException {
             List<Entry> seen = new ArrayList<>();
             for (long next = log.startOffset(); next < lastStableOffset(); ) {

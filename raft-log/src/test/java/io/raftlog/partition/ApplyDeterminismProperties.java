@@ -13,7 +13,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** Replicas that apply the same commands have equal state, whatever machine and time they do it on. */
+/** Replicas that apply the same commands have equal state, regardless of locale, time zone and restarts. */
 class ApplyDeterminismProperties {
     private static final long TERM = 9;
 
@@ -22,7 +22,7 @@ class ApplyDeterminismProperties {
         List<PartitionLogCommand> commands = Histories.of(length, new Random(seed));
 
         ByteBuffer one = stateOf(commands, new Random(seed + 1), 0);
-        ByteBuffer other = elsewhere(() -> stateOf(commands, new Random(seed + 2), 10));
+        ByteBuffer other = inOtherLocale(() -> stateOf(commands, new Random(seed + 2), 10));
 
         assertThat(other).as("the state of another replica").isEqualTo(one);
     }
@@ -50,7 +50,7 @@ class ApplyDeterminismProperties {
         ByteBuffer done();
     }
 
-    private static ByteBuffer elsewhere(Work work) {
+    private static ByteBuffer inOtherLocale(Work work) {
         Locale locale = Locale.getDefault();
         TimeZone zone = TimeZone.getDefault();
         Locale.setDefault(new Locale.Builder().setLanguageTag("ar-EG-u-nu-arab").build());

@@ -55,7 +55,7 @@ class CheckpointCrashProperties {
                 replica.disk.crash(random);
             }
             replica.open();
-            replica.assertEverythingIsThere();
+            replica.assertNothingIsLost();
         }
     }
 
@@ -163,7 +163,7 @@ class CheckpointCrashProperties {
             log.deleteBefore(Math.min(machine.firstReplicatedOffset(), machine.logStartOffset()));
         }
 
-        void assertEverythingIsThere() throws IOException {
+        void assertNothingIsLost() throws IOException {
             var model = AppliedCommands.none();
             for (int i = 0; i < history.size(); i++) {
                 model.apply(new EntryPosition(TERM, i), history.get(i));

@@ -43,7 +43,7 @@ class CheckpointProperties {
         assertThat(restored.checkpoint()).isEqualTo(whole.checkpoint());
         assertThat(restored.nextOffset()).isEqualTo(whole.nextOffset());
         assertThat(restored.logStartOffset()).isEqualTo(whole.logStartOffset());
-        assertDuplicatesAreAnsweredWithTheirFirstOffset(restored.stateCopy(), commands);
+        assertDuplicatesGetTheirOriginalOffset(restored.stateCopy(), commands);
     }
 
     private static AppliedCommands applied(AppliedCommands onto, List<PartitionLogCommand> commands, int first) {
@@ -53,7 +53,7 @@ class CheckpointProperties {
         return onto;
     }
 
-    private static void assertDuplicatesAreAnsweredWithTheirFirstOffset(
+    private static void assertDuplicatesGetTheirOriginalOffset(
             PartitionState state, List<PartitionLogCommand> commands) {
         record Appended(BatchMeta batch, long offset) {}
         var appended = new ArrayList<Appended>();
@@ -65,11 +65,11 @@ class CheckpointProperties {
                     offset += batch.count();
                 }
             } else if (command instanceof ForgetProducers forget) {
-                Set<Long> heard = appended.stream()
+                Set<Long> active = appended.stream()
                         .filter(a -> a.offset() >= forget.belowOffset())
                         .map(a -> a.batch().producerId())
                         .collect(Collectors.toSet());
-                appended.removeIf(a -> !heard.contains(a.batch().producerId()));
+                appended.removeIf(a -> !active.contains(a.batch().producerId()));
             }
         }
         for (int producer = 0; producer < 4; producer++) {
@@ -77,11 +77,11 @@ class CheckpointProperties {
             List<Appended> own =
                     appended.stream().filter(a -> a.batch().producerId() == id).toList();
             int epoch = own.isEmpty() ? 0 : own.get(own.size() - 1).batch().producerEpoch();
-            List<Appended> remembered = own.stream()
+            List<Appended> cached = own.stream()
                     .filter(a -> a.batch().producerEpoch() == epoch && a.batch().marker() == null)
                     .toList();
-            remembered.stream()
-                    .skip(Math.max(0, remembered.size() - Sequences.REMEMBERED_BATCHES))
+            cached.stream()
+                    .skip(Math.max(0, cached.size() - Sequences.REMEMBERED_BATCHES))
                     .forEach(a -> assertThat(state.decide(a.batch())).isEqualTo(new Admission.Duplicate(a.offset())));
         }
     }

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What nodes write about partitions at each cluster level. It must be readable for ever. Level 2 adds transactions, and
- * writes the rest as before.
+ * The bytes that nodes write about partitions at each cluster level, which must stay readable. Level 2 adds
+ * transactions and changes nothing else.
  */
 class GoldenPartitionTest {
     private static final Map<String, PartitionLogCommand> COMMANDS = Map.of(
@@ -101,7 +101,7 @@ class GoldenPartitionTest {
     }
 
     @Test
-    void aNodeThatDoesNotKnowTheLevelYetWritesWhatWasAppliedAtIt() throws Exception {
+    void aNodeWithAStaleLevelStillCheckpointsTransactions() throws Exception {
         assertReadAndWritten(CHECKPOINT_WITH_TRANSACTION, checkpoint(LatestTransaction.begunAt(100, 6)), 1);
     }
 
@@ -117,7 +117,7 @@ class GoldenPartitionTest {
     }
 
     @Test
-    void whatALaterVersionWroteIsRefusedAsSuch() throws Exception {
+    void formatsOfALaterLevelAreRefusedAsNewer() throws Exception {
         int level = Format.NEWEST_LEVEL + 1;
         var file = new CheckpointFile(new LocalDisk(), directory);
         file.write(checkpoint(null), level);

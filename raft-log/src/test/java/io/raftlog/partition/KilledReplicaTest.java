@@ -72,7 +72,7 @@ class KilledReplicaTest {
         for (int sequence = 1; sequence < records; sequence++) {
             if (sequence % 60 == 30) {
                 victim = leader;
-                // During a request, not between two.
+                // Kill it asynchronously, so that it dies during a request.
                 ProcessHandle handle = replicas[victim].process().toHandle();
                 Thread killer = new Thread(handle::destroyForcibly);
                 killer.start();

@@ -7,6 +7,7 @@ import io.raftlog.protocol.Refusal;
 import io.raftlog.record.EmptyBatch;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.Sequences;
+import io.raftlog.tier.Slow;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,25 +23,26 @@ import org.junit.jupiter.api.io.TempDir;
  * Entries of the largest size on three real Raft servers. One follower is down meanwhile, and the others no longer have
  * the entries in memory when it returns, so they are sent from disk.
  */
+@Slow("replicates entries of 16 MiB")
 class LargestEntriesTest {
-    private static final int MOST = RecordBatch.MAX_BYTES;
-    private static final int MOST_TOGETHER = RecordBatch.DEFAULT_MAX_BYTES;
+    private static final int MAX_BATCH_BYTES = RecordBatch.MAX_BYTES;
+    private static final int MAX_ENTRY_BYTES = RecordBatch.DEFAULT_MAX_BYTES;
     private static final long PRODUCER = 7;
-    private static final int TOGETHER = 8;
+    private static final int BATCHES = 8;
 
     @TempDir
     Path directory;
 
     private ReplicaCluster cluster;
-    private int away;
+    private int lagging;
     private long producers;
 
     @BeforeEach
     void start() throws Exception {
         cluster = ReplicaCluster.started(directory);
         cluster.append(Batches.of("before"));
-        away = cluster.followerOf(cluster.awaitLeader());
-        cluster.stop(away);
+        lagging = cluster.followerOf(cluster.awaitLeader());
+        cluster.stop(lagging);
     }
 
     @AfterEach
@@ -52,16 +54,17 @@ class LargestEntriesTest {
 
     @Test
     void entriesOfTheLargestSizeReachAFollowerThatWasDown() throws Exception {
-        assertThat(entriesOf(List.of(Batches.ofSize(MOST, PRODUCER, 0)))).isEqualTo(1);
+        assertThat(entriesOf(List.of(Batches.ofSize(MAX_BATCH_BYTES, PRODUCER, 0))))
+                .isEqualTo(1);
 
-        assertThat(entriesOf(batches(TOGETHER, MOST_TOGETHER))).isEqualTo(1);
-        assertThat(entriesOf(batches(TOGETHER, MOST_TOGETHER + 1))).isEqualTo(2);
+        assertThat(entriesOf(batches(BATCHES, MAX_ENTRY_BYTES))).isEqualTo(1);
+        assertThat(entriesOf(batches(BATCHES, MAX_ENTRY_BYTES + 1))).isEqualTo(2);
 
-        int most = PartitionLogCommandCodec.MAX_BATCHES;
-        assertThat(entriesOf(batches(most, MOST_TOGETHER))).isEqualTo(1);
-        assertThat(entriesOf(batches(most + 1, MOST_TOGETHER))).isEqualTo(2);
+        int maxBatches = PartitionLogCommandCodec.MAX_BATCHES;
+        assertThat(entriesOf(batches(maxBatches, MAX_ENTRY_BYTES))).isEqualTo(1);
+        assertThat(entriesOf(batches(maxBatches + 1, MAX_ENTRY_BYTES))).isEqualTo(2);
 
-        assertTheFollowerGetsItAll(2 + 2 * TOGETHER + 2 * most + 1);
+        assertFollowerCatchesUp(2 + 2 * BATCHES + 2 * maxBatches + 1);
     }
 
     /** A restored partition has such batches where its records were deleted. */
@@ -77,7 +80,7 @@ class LargestEntriesTest {
 
         assertThat(entriesOf(gaps)).isEqualTo(3);
 
-        assertTheFollowerGetsItAll(1 + 3L * Integer.MAX_VALUE);
+        assertFollowerCatchesUp(1 + 3L * Integer.MAX_VALUE);
     }
 
     @Test
@@ -85,30 +88,32 @@ class LargestEntriesTest {
         long entries = entries();
         var results = append(List.of(
                 Batches.ofSize(100, PRODUCER, 0),
-                Batches.ofSize(MOST + 1, PRODUCER, 1),
+                Batches.ofSize(MAX_BATCH_BYTES + 1, PRODUCER, 1),
                 Batches.ofSize(100, PRODUCER + 1, 0)));
 
         assertThat(results.get(0)).isEqualTo(appended(1));
         assertThat(results.get(1)).isInstanceOfSatisfying(AppendResult.Refused.class, refused -> {
             Refusal refusal = refused.refusal();
             assertThat(refusal.code()).isEqualTo(ErrorCode.RECORD_TOO_LARGE);
-            assertThat(refusal.message()).contains("" + (MOST + 1), "" + MOST);
+            assertThat(refusal.message()).contains("" + (MAX_BATCH_BYTES + 1), "" + MAX_BATCH_BYTES);
             assertThat(refusal.hint()).contains("smaller");
         });
         assertThat(results.get(2)).isEqualTo(appended(2));
         assertThat(entries() - entries).as("entries").isEqualTo(1);
         // The sequence number is still the next one: the refused batch left no state.
-        assertThat(append(List.of(Batches.ofSize(MOST, PRODUCER, 1)))).containsExactly(appended(3));
-        assertTheFollowerGetsItAll(4);
+        assertThat(append(List.of(Batches.ofSize(MAX_BATCH_BYTES, PRODUCER, 1))))
+                .containsExactly(appended(3));
+        assertFollowerCatchesUp(4);
     }
 
-    private void assertTheFollowerGetsItAll(long records) throws Exception {
-        List<Integer> others = List.of(1, 2, 3).stream().filter(n -> n != away).toList();
+    private void assertFollowerCatchesUp(long records) throws Exception {
+        List<Integer> others =
+                List.of(1, 2, 3).stream().filter(n -> n != lagging).toList();
         others.forEach(cluster::stop);
         others.forEach(cluster::start);
         cluster.awaitLeader();
 
-        cluster.start(away);
+        cluster.start(lagging);
 
         cluster.awaitAllAt(records);
         assertThat(cluster.append(Batches.of("after"))).isEqualTo(appended(records));
@@ -128,7 +133,7 @@ class LargestEntriesTest {
         return entries() - before;
     }
 
-    /** {@code count} batches of a new producer, with {@code bytes} together. */
+    /** {@code count} batches of a new producer, with a total size of {@code bytes}. */
     private List<ByteBuffer> batches(int count, int bytes) {
         producers++;
         List<ByteBuffer> batches = new ArrayList<>();
@@ -141,9 +146,9 @@ class LargestEntriesTest {
 
     private List<AppendResult> append(List<ByteBuffer> batches) throws Exception {
         List<AppendResult> results = new ArrayList<>();
-        for (CompletableFuture<AppendResult> answer :
+        for (CompletableFuture<AppendResult> future :
                 cluster.replica(cluster.awaitLeader()).append(batches)) {
-            results.add(answer.get(ReplicaCluster.DEADLINE.toSeconds(), TimeUnit.SECONDS));
+            results.add(future.get(ReplicaCluster.DEADLINE.toSeconds(), TimeUnit.SECONDS));
         }
         return results;
     }

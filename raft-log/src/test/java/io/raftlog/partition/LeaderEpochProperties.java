@@ -28,7 +28,7 @@ class LeaderEpochProperties {
     enum Step {
         APPEND,
         ELECTION,
-        /** Raft skips the term of an election that nobody wins. */
+        /** No leader is elected in one term, so its epoch is skipped. */
         ELECTION_AFTER_SPLIT_VOTE,
         DELETE_ONE_RECORD,
         DELETE_ALL_RECORDS,

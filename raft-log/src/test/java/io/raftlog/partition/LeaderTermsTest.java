@@ -49,7 +49,7 @@ class LeaderTermsTest {
     }
 
     @Test
-    void onlyTheLeaderTakesAppends() {
+    void onlyTheLeaderAcceptsAppends() {
         assertThat(terms.term()).isZero();
         assertThat(terms.leader()).isNull();
 
@@ -60,7 +60,7 @@ class LeaderTermsTest {
     }
 
     @Test
-    void afterAFailedProposalANewLeaderStartsBehindABarrier() {
+    void afterAFailedProposalANewLeaderStartsAfterABarrier() {
         terms.begin(TERM);
         PartitionLeader first = leader();
         first.append(List.of(Batches.of("a"))).get(0);
@@ -77,11 +77,11 @@ class LeaderTermsTest {
     @Test
     void aBarrierStartsNoLeaderInAnotherTermOrBesideARunningOne() {
         terms.begin(TERM);
-        PartitionLeader lasting = leader();
+        PartitionLeader running = leader();
         terms.continueAfterBarrier(TERM);
-        assertThat(leader()).isSameAs(lasting);
+        assertThat(leader()).isSameAs(running);
 
-        lasting.append(List.of(Batches.of("a"))).get(0);
+        running.append(List.of(Batches.of("a"))).get(0);
         group.failNext(new IOException("reply lost"));
         terms.continueAfterBarrier(TERM - 1);
 

@@ -43,7 +43,7 @@ final class LocalSeeds implements SeedSource {
         notifyAll();
     }
 
-    synchronized void letAllPass() {
+    synchronized void release() {
         chunksAllowed = Integer.MAX_VALUE;
         breaking = false;
         notifyAll();

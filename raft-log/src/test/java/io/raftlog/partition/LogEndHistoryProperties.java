@@ -13,43 +13,43 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
 class LogEndHistoryProperties {
-    private static final Duration LONGEST = Duration.ofNanos(100);
+    private static final Duration MAX_IDLE_TIME = Duration.ofNanos(100);
     private static final Duration SPACING = Duration.ofNanos(7);
 
     @Property
     void theOffsetIsNeverTooHighAndAtMostOneSpacingOld(
             @ForAll @Size(max = 60) List<@IntRange(max = 20) Integer> later,
-            @ForAll @IntRange(min = 1, max = 100) int silence,
+            @ForAll @IntRange(min = 1, max = 100) int idleTime,
             @ForAll @IntRange(max = 5) int growth) {
-        LogEndHistory notes = new LogEndHistory(LONGEST, SPACING);
+        LogEndHistory history = new LogEndHistory(MAX_IDLE_TIME, SPACING);
         List<long[]> all = new ArrayList<>();
         long now = 0;
         long end = 0;
         for (int step : later) {
             now += step;
             end += growth;
-            long lookedAt = now;
+            long sampledAt = now;
             all.add(new long[] {now, end});
-            notes.note(now, end);
+            history.add(now, end);
 
-            OptionalLong said = notes.silentBelow(now, Duration.ofNanos(silence));
+            OptionalLong found = history.idleBelow(now, Duration.ofNanos(idleTime));
 
             long oldEnough = all.stream()
-                    .mapToLong(look -> look[0])
-                    .filter(time -> time <= lookedAt - silence)
+                    .mapToLong(sample -> sample[0])
+                    .filter(time -> time <= sampledAt - idleTime)
                     .max()
                     .orElse(-1);
-            assertThat(said.orElse(-1))
+            assertThat(found.orElse(-1))
                     .isLessThanOrEqualTo(endAt(all, oldEnough))
                     .isGreaterThanOrEqualTo(endAt(all, oldEnough - SPACING.toNanos()));
         }
     }
 
     /** -1 if there was no sample by then. */
-    private static long endAt(List<long[]> looks, long time) {
-        return looks.stream()
-                .filter(look -> look[0] <= time)
-                .mapToLong(look -> look[1])
+    private static long endAt(List<long[]> samples, long time) {
+        return samples.stream()
+                .filter(sample -> sample[0] <= time)
+                .mapToLong(sample -> sample[1])
                 .max()
                 .orElse(-1);
     }
@@ -58,10 +58,10 @@ class LogEndHistoryProperties {
     void theIdleTimeIsShortenedOnlyIfThereAreManyProducers() {
         Duration day = Duration.ofDays(1);
         Duration shorter = Duration.ofMinutes(10);
-        int half = ProducerExpiration.MANY_PRODUCERS;
+        int limit = ProducerExpiration.MANY_PRODUCERS;
 
-        assertThat(ProducerExpiration.enough(day, half)).isEqualTo(day);
-        assertThat(ProducerExpiration.enough(day, half + 1)).isEqualTo(ProducerExpiration.CROWDED);
-        assertThat(ProducerExpiration.enough(shorter, half + 1)).isEqualTo(shorter);
+        assertThat(ProducerExpiration.effectiveIdleTime(day, limit)).isEqualTo(day);
+        assertThat(ProducerExpiration.effectiveIdleTime(day, limit + 1)).isEqualTo(ProducerExpiration.SHORT_IDLE_TIME);
+        assertThat(ProducerExpiration.effectiveIdleTime(shorter, limit + 1)).isEqualTo(shorter);
     }
 }

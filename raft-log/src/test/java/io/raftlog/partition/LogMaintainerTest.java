@@ -70,7 +70,7 @@ class LogMaintainerTest {
 
     @Test
     void segmentsBelowTheLogStartAreDeletedOnceTheRaftLogIsPurged() throws IOException {
-        maintainer.setPolicy(keeping(new RetentionPolicy(SECOND, -1)));
+        maintainer.setPolicy(withRetention(new RetentionPolicy(SECOND, -1)));
         append("a", 1_000);
         log.roll();
         append("b", 5_000);
@@ -88,7 +88,7 @@ class LogMaintainerTest {
 
     @Test
     void aFollowerOnlyDeletesSegmentsBelowTheLogStart() throws IOException {
-        maintainer.setPolicy(keeping(new RetentionPolicy(SECOND, -1)));
+        maintainer.setPolicy(withRetention(new RetentionPolicy(SECOND, -1)));
         append("a", 1_000);
         log.roll();
         append("b", 1_000);
@@ -113,7 +113,7 @@ class LogMaintainerTest {
         append("b", 1_000);
         log.flush();
         machine.checkpoint().orElseThrow().write();
-        maintainer.setPolicy(keeping(new RetentionPolicy(SECOND, -1)));
+        maintainer.setPolicy(withRetention(new RetentionPolicy(SECOND, -1)));
         apply(new AdvanceLogStart(TERM, 1));
         maintainer.applyRetention(1_000);
         assertThat(log.startOffset()).isEqualTo(1);
@@ -127,7 +127,7 @@ class LogMaintainerTest {
 
     @Test
     void whenEverythingIsOldNothingIsLeft() throws IOException {
-        maintainer.setPolicy(keeping(new RetentionPolicy(SECOND, -1)));
+        maintainer.setPolicy(withRetention(new RetentionPolicy(SECOND, -1)));
         append("a", 1_000);
         append("b", 1_000);
 
@@ -153,7 +153,7 @@ class LogMaintainerTest {
     }
 
     @Test
-    void newSegmentsHaveTheSizeThatTheTopicAsksFor() throws IOException {
+    void newSegmentsHaveTheConfiguredSize() throws IOException {
         append("a", 1_000);
         maintainer.setPolicy(new LogPolicy(10, SECOND, Optional.empty(), Optional.empty()));
         append("b", 1_000);
@@ -219,7 +219,7 @@ class LogMaintainerTest {
 
     @Test
     void retentionStopsAtAnOpenTransaction() throws IOException {
-        maintainer.setPolicy(keeping(new RetentionPolicy(SECOND, -1)));
+        maintainer.setPolicy(withRetention(new RetentionPolicy(SECOND, -1)));
         append("a", 1_000);
         log.roll();
         appendInTransaction("b");
@@ -258,7 +258,7 @@ class LogMaintainerTest {
         maintainer.compact(cleaner, work, 2_000);
     }
 
-    private static LogPolicy keeping(RetentionPolicy retention) {
+    private static LogPolicy withRetention(RetentionPolicy retention) {
         return new LogPolicy(1 << 20, Long.MAX_VALUE, Optional.of(retention), Optional.empty());
     }
 

@@ -58,13 +58,13 @@ class PartitionLeaderTest {
 
     @Test
     void batchesOfOneCallBecomeOneEntry() {
-        var answers = leader.append(List.of(Batches.of("a"), Batches.of("b", "c"), Batches.of("d")));
+        var futures = leader.append(List.of(Batches.of("a"), Batches.of("b", "c"), Batches.of("d")));
 
         group.commitNext();
 
-        assertThat(answers.get(0)).isCompletedWithValue(appended(0));
-        assertThat(answers.get(1)).isCompletedWithValue(appended(1));
-        assertThat(answers.get(2)).isCompletedWithValue(appended(3));
+        assertThat(futures.get(0)).isCompletedWithValue(appended(0));
+        assertThat(futures.get(1)).isCompletedWithValue(appended(1));
+        assertThat(futures.get(2)).isCompletedWithValue(appended(3));
         assertThat(group.committed)
                 .singleElement()
                 .isInstanceOfSatisfying(
@@ -72,8 +72,8 @@ class PartitionLeaderTest {
     }
 
     @Test
-    void tinyBatchesShareAnEntryOnlyAsFarAsItsCommandMayBeLong() {
-        var patient = new PartitionLeader(
+    void tinyBatchesShareAnEntryUpToTheCommandSizeLimit() {
+        var unlimited = new PartitionLeader(
                 TERM,
                 new PartitionState(),
                 group,
@@ -84,7 +84,7 @@ class PartitionLeaderTest {
                 new ProposalPacer(() -> 0));
         int tiny = 2 * PartitionLogCommandCodec.MAX_BATCHES;
         for (int i = 0; i <= tiny; i++) {
-            patient.append(List.of(Batches.of("")));
+            unlimited.append(List.of(Batches.of("")));
         }
 
         group.commitNext();
@@ -112,10 +112,10 @@ class PartitionLeaderTest {
                 Runnable::run,
                 failures::incrementAndGet,
                 new ProposalPacer(clock::get));
-        String much = "x".repeat(ProposalPacer.MUCH_BYTES);
+        String large = "x".repeat(ProposalPacer.MIN_PACED_BYTES);
         for (int i = 0; i < 100; i++) {
-            clock.addAndGet(ProposalPacer.LONGEST_REST_NANOS);
-            busy.append(List.of(Batches.of(much)));
+            clock.addAndGet(ProposalPacer.MAX_DELAY_NANOS);
+            busy.append(List.of(Batches.of(large)));
             clock.addAndGet(i < 50 ? 1_000_000 : 10_000_000);
             group.commitNext();
         }
@@ -123,7 +123,7 @@ class PartitionLeaderTest {
         var first = busy.append(List.of(Batches.of("a"))).get(0);
         var second = busy.append(List.of(Batches.of("b"))).get(0);
         assertThat(group.held).isEmpty();
-        clock.addAndGet(ProposalPacer.LONGEST_REST_NANOS);
+        clock.addAndGet(ProposalPacer.MAX_DELAY_NANOS);
         await().until(() -> !group.held.isEmpty());
         group.commitNext();
 
@@ -146,7 +146,7 @@ class PartitionLeaderTest {
     }
 
     @Test
-    void aRetryOfAnUncommittedBatchIsAnsweredWhenThatIsCommitted() {
+    void aRetryOfAnUncommittedBatchCompletesWithTheOriginal() {
         append(Batches.of("before"));
         var original = append(Batches.of(9, 0, "a"));
         var retry = append(Batches.of(9, 0, "a"));
@@ -161,7 +161,7 @@ class PartitionLeaderTest {
     }
 
     @Test
-    void aRefusedBatchIsAnsweredWithItsOffsetIfItWasAppendedBefore() {
+    void aRefusedDuplicateGetsItsOriginalOffset() {
         Refusal refusal = Refusal.of(ErrorCode.INVALID_TIMESTAMP, "too old by now");
         append(Batches.of("before"));
         append(Batches.of(9, 0, "a"));
@@ -222,15 +222,15 @@ class PartitionLeaderTest {
     }
 
     @Test
-    void batchesWaitInTheirOrderHoweverManyThereAre() {
+    void anyNumberOfWaitingBatchesKeepTheirOrder() {
         ByteBuffer megabyte = Batches.of("x".repeat(1_000_000));
-        var answers = leader.append(Collections.nCopies(40, megabyte));
+        var futures = leader.append(Collections.nCopies(40, megabyte));
         while (!group.held.isEmpty()) {
             group.commitNext();
         }
 
-        for (int i = 0; i < answers.size(); i++) {
-            assertThat(answers.get(i)).isCompletedWithValue(appended(i));
+        for (int i = 0; i < futures.size(); i++) {
+            assertThat(futures.get(i)).isCompletedWithValue(appended(i));
         }
     }
 
@@ -248,7 +248,7 @@ class PartitionLeaderTest {
         group.commitNext();
 
         assertThat(resumed)
-                .map(answer -> answer.getNow(null))
+                .map(future -> future.getNow(null))
                 .containsExactly(appended(0), appended(1), new AppendResult.Appended(0, true, 0));
         assertThat(code(append(Batches.of(9, 4, "never appended")))).isEqualTo(ErrorCode.OUT_OF_ORDER_SEQUENCE);
     }
@@ -263,7 +263,7 @@ class PartitionLeaderTest {
         assertThat(code(append(Batches.of(MAX_PRODUCERS, 0, "a")))).isEqualTo(ErrorCode.LIMIT_EXCEEDED);
         assertThat(append(Batches.of(0, 0, "a"))).isCompletedWithValue(new AppendResult.Appended(0, true, 0));
 
-        leader.forgotten(new PartitionLogCommand.ForgetProducers(TERM, 1));
+        leader.expired(new PartitionLogCommand.ForgetProducers(TERM, 1));
         var admitted = append(Batches.of(MAX_PRODUCERS, 0, "a"));
         group.commitNext();
         assertThat(admitted).isCompletedWithValue(appended(MAX_PRODUCERS));
@@ -277,8 +277,8 @@ class PartitionLeaderTest {
         return new AppendResult.Appended(offset, false, 0);
     }
 
-    private static ErrorCode code(CompletableFuture<AppendResult> answer) {
-        return ((AppendResult.Refused) answer.join()).refusal().code();
+    private static ErrorCode code(CompletableFuture<AppendResult> future) {
+        return ((AppendResult.Refused) future.join()).refusal().code();
     }
 
     private static ByteBuffer joined(HeldRaftGroup.Held proposal) {

@@ -27,14 +27,14 @@ final class PartitionSimulation {
 
     private record Request(Sent sent, long sentAt) {}
 
-    private record Answer(Sent sent, AppendResult result) {}
+    private record Response(Sent sent, AppendResult result) {}
 
-    /** To one live node. Requests arrive in order, replies in any order. */
+    /** A connection to one live node. Requests arrive in order, responses in any order. */
     private static final class Connection {
         final SimulatedReplica node;
         final Deque<Request> requests = new ArrayDeque<>();
-        final List<Answer> answers = new ArrayList<>();
-        boolean heard = true;
+        final List<Response> responses = new ArrayList<>();
+        boolean receiving = true;
         boolean broken;
 
         Connection(SimulatedReplica node) {
@@ -50,9 +50,9 @@ final class PartitionSimulation {
 
     private final long deadlineAfter;
     /** Whether idle producers expire. */
-    private final boolean forgets;
+    private final boolean expiresProducers;
 
-    private final DeclaredSilence silence;
+    private final ExpirationChecker expiration;
     private Connection current;
     private long now;
 
@@ -68,7 +68,7 @@ final class PartitionSimulation {
 
         int crashes;
         int elections;
-        int forgotten;
+        int expired;
         int unknown;
     }
 
@@ -81,8 +81,8 @@ final class PartitionSimulation {
         random = new Random(seed);
         group = new SimulatedGroup(random);
         deadlineAfter = DEADLINES_AFTER[random.nextInt(DEADLINES_AFTER.length)];
-        forgets = random.nextBoolean();
-        silence = new DeclaredSilence(deadlineAfter);
+        expiresProducers = random.nextBoolean();
+        expiration = new ExpirationChecker(deadlineAfter);
         current = connect(likelyLeader());
     }
 
@@ -94,7 +94,7 @@ final class PartitionSimulation {
         heal();
         verify();
         counts.elections += group.elections();
-        counts.forgotten += group.nodes().get(0).forgotten();
+        counts.expired += group.nodes().get(0).expired();
     }
 
     private void step() throws IOException {
@@ -104,23 +104,23 @@ final class PartitionSimulation {
             case 0, 1, 2 -> producer.add(1 + random.nextInt(3), now + deadlineAfter);
             case 3, 4, 5 -> send();
             case 6, 7, 8, 9, 10 -> deliver(anyConnection());
-            case 11, 12, 13 -> hear(anyConnection());
+            case 11, 12, 13 -> receive(anyConnection());
             case 14 -> producer.identify();
             case 15 -> producer.expire(now);
             case 16 -> loseConnection();
-            case 17, 18, 19, 20, 21 -> doing(node, () -> node.work(1 + random.nextInt(3)));
+            case 17, 18, 19, 20, 21 -> runOrCrash(node, () -> node.work(1 + random.nextInt(3)));
             case 22, 23, 24, 25, 26, 27 -> group.replicate(node, group.any(), random.nextInt(4));
             case 28, 29, 30 -> group.commit(node);
-            case 31, 32, 33, 34 -> doing(node, node::apply);
+            case 31, 32, 33, 34 -> runOrCrash(node, node::apply);
             case 35, 36, 39, 40 -> read(random.nextBoolean() ? node : group.leader());
             case 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 55, 56, 57, 58 -> progress();
-            case 37 -> doing(node, node::checkpoint);
+            case 37 -> runOrCrash(node, node::checkpoint);
             case 38 -> {
                 if (random.nextInt(3) == 0) {
                     group.elect();
                 }
             }
-            case 59 -> forgetSilent(random.nextBoolean() ? node : group.leader());
+            case 59 -> expireIdleProducers(random.nextBoolean() ? node : group.leader());
             case 60 -> {
                 if (random.nextBoolean()) {
                     group.cutOrReconnect(likelyLeader());
@@ -153,7 +153,7 @@ final class PartitionSimulation {
     }
 
     /** The power may fail during the operation. */
-    private void doing(SimulatedReplica node, Work work) throws IOException {
+    private void runOrCrash(SimulatedReplica node, Work work) throws IOException {
         try {
             work.run();
         } catch (SimulatedDisk.CrashedException e) {
@@ -171,7 +171,7 @@ final class PartitionSimulation {
             if (connection.node == node) {
                 connection.broken = true;
                 connection.requests.clear();
-                connection.answers.clear();
+                connection.responses.clear();
             }
         }
         if (current.broken) {
@@ -180,31 +180,30 @@ final class PartitionSimulation {
         }
     }
 
-    private void forgetSilent(SimulatedReplica node) throws IOException {
-        if (!forgets) {
+    private void expireIdleProducers(SimulatedReplica node) throws IOException {
+        if (!expiresProducers) {
             return;
         }
         if (random.nextInt(3) == 0) {
-            // Messages in flight continue for a while, perhaps all of them; then nothing happens for about the
-            // expiration time.
+            // Deliver some or all messages in flight, then stay idle for about the expiration time.
             for (int i = random.nextInt(40); i > 0; i--) {
                 send();
                 deliver(current);
                 progress();
-                hear(current);
+                receive(current);
             }
-            doing(node, () -> look(node));
-            now += silence.steps() / 2 + random.nextLong(silence.steps());
+            runOrCrash(node, () -> checkExpiration(node));
+            now += expiration.steps() / 2 + random.nextLong(expiration.steps());
         }
-        doing(node, () -> look(node));
+        runOrCrash(node, () -> checkExpiration(node));
     }
 
-    private void look(SimulatedReplica node) {
-        node.replica().maintainer().expireProducers(now, silence.duration());
+    private void checkExpiration(SimulatedReplica node) {
+        node.replica().maintainer().expireProducers(now, expiration.duration());
     }
 
     private void send() {
-        if (forgets) {
+        if (expiresProducers) {
             // If retries never ended, no producer could ever expire.
             producer.expire(now);
         }
@@ -213,22 +212,22 @@ final class PartitionSimulation {
 
     private void deliver(Connection connection) {
         Request request = connection.requests.poll();
-        if (request == null || (forgets && silence.isLostOnItsWay(request.sentAt(), now))) {
+        if (request == null || (expiresProducers && expiration.isLostInTransit(request.sentAt(), now))) {
             return;
         }
         Sent sent = request.sent();
-        boolean knowsAll = connection.node.leads && connection.node == group.leader();
+        boolean upToDate = connection.node.leads && connection.node == group.leader();
         CompletableFuture<AppendResult> appended = connection.node.replica().append(sent.bytes());
-        if (knowsAll && appended.isDone() && isUnknown(appended.join())) {
+        if (upToDate && appended.isDone() && isUnknown(appended.join())) {
             counts.unknown++;
-            silence.unknown(sent.bytes(), now);
+            expiration.unknown(sent.bytes(), now);
         }
         appended.thenAccept(result -> {
             if (result instanceof AppendResult.Appended) {
-                silence.acknowledged(sent.bytes(), request.sentAt());
+                expiration.acknowledged(sent.bytes(), request.sentAt());
             }
             if (!connection.broken) {
-                connection.answers.add(new Answer(sent, result));
+                connection.responses.add(new Response(sent, result));
             }
         });
     }
@@ -238,23 +237,23 @@ final class PartitionSimulation {
                 && refused.refusal().code() == ErrorCode.UNKNOWN_PRODUCER;
     }
 
-    private void hear(Connection connection) {
-        if (!connection.heard || connection.answers.isEmpty()) {
+    private void receive(Connection connection) {
+        if (!connection.receiving || connection.responses.isEmpty()) {
             return;
         }
-        Answer answer = connection.answers.remove(random.nextInt(connection.answers.size()));
-        if (answer.result() instanceof AppendResult.Appended appended) {
+        Response response = connection.responses.remove(random.nextInt(connection.responses.size()));
+        if (response.result() instanceof AppendResult.Appended appended) {
             counts.acknowledged++;
             counts.duplicates += appended.duplicate() ? 1 : 0;
-            producer.appended(answer.sent(), appended.baseOffset(), appended.duplicate());
-        } else if (producer.refused(answer.sent(), ((AppendResult.Refused) answer.result()).refusal())) {
+            producer.appended(response.sent(), appended.baseOffset(), appended.duplicate());
+        } else if (producer.refused(response.sent(), ((AppendResult.Refused) response.result()).refusal())) {
             current = connect(likelyLeader());
         }
     }
 
     /** Requests already received may still take effect. */
     private void loseConnection() {
-        current.heard = false;
+        current.receiving = false;
         if (random.nextBoolean()) {
             current.requests.clear();
         }
@@ -298,8 +297,8 @@ final class PartitionSimulation {
                 deliver(current);
             }
             group.settle();
-            while (!current.answers.isEmpty()) {
-                hear(current);
+            while (!current.responses.isEmpty()) {
+                receive(current);
             }
         }
         assertThat(producer.isIdle()).as("all is settled in the end").isTrue();
@@ -324,7 +323,7 @@ final class PartitionSimulation {
                 first.machine().highWatermark().offset());
         assertThat(log.values()).as("nothing twice").doesNotHaveDuplicates();
         readers.verify(log);
-        counts.withheld += readers.rightlyWithheld(log);
+        counts.withheld += readers.withheldAndTruncated(log);
         verifySettled(log);
     }
 

@@ -35,18 +35,18 @@ class PartitionSimulationProperties {
 
     /** Guards the simulation itself: without enough events it would prove nothing. */
     @Example
-    void itIsBusy() throws IOException {
+    void theSimulationCoversEveryKindOfEvent() throws IOException {
         PartitionSimulation.Counts all = countsOf(50);
 
         assertThat(all.acknowledged).as("batches acknowledged").isGreaterThan(800);
-        assertThat(all.duplicates).as("of them by a retry").isGreaterThan(40);
+        assertThat(all.duplicates).as("duplicates").isGreaterThan(40);
         assertThat(all.reads).as("reads with records").isGreaterThan(400);
         assertThat(all.withheld)
-                .as("records that no reader was given, and that are no more")
+                .as("uncommitted records that were withheld and later truncated")
                 .isGreaterThan(20);
         assertThat(all.crashes).as("crashes").isGreaterThan(150);
         assertThat(all.elections).as("leaders").isGreaterThan(200);
-        assertThat(all.forgotten).as("producers forgotten").isGreaterThan(30);
-        assertThat(all.unknown).as("batches of a forgotten producer").isGreaterThan(3);
+        assertThat(all.expired).as("expired producers").isGreaterThan(30);
+        assertThat(all.unknown).as("batches of an expired producer").isGreaterThan(3);
     }
 }

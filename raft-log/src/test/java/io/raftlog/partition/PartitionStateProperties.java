@@ -15,7 +15,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
 
-/** Compares the partition's state with a model that keeps every batch for ever and searches all of them. */
+/** Compares the partition's state with a model that keeps every batch forever and searches all of them. */
 class PartitionStateProperties {
     /**
      * A producer's next step: send again the batch {@code back} batches ago, or a new one after a gap of {@code gap}.
@@ -62,7 +62,7 @@ class PartitionStateProperties {
                 : admission.getClass().getSimpleName();
     }
 
-    /** The same answer, from the complete history. */
+    /** The expected admission, derived from the complete history. */
     private static String expected(BatchMeta batch, List<Appended> log) {
         if (batch.producerId() < 0) {
             return "Accepted";

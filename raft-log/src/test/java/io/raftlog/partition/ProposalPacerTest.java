@@ -16,44 +16,45 @@ import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
 class ProposalPacerTest {
-    private static final int MUCH = ProposalPacer.MUCH_BYTES;
+    private static final int LARGE = ProposalPacer.MIN_PACED_BYTES;
 
     private long now = 1_000;
-    private final ProposalPacer pace = new ProposalPacer(() -> now);
+    private final ProposalPacer pacer = new ProposalPacer(() -> now);
 
     @Test
     void entriesOfNormalDurationFollowEachOtherWithoutAPause() {
         for (int i = 0; i < 1_000; i++) {
-            entry(MUCH, 3_000_000 + i % 7 * 300_000);
+            entry(LARGE, 3_000_000 + i % 7 * 300_000);
 
-            assertThat(pace.untilNext(1)).isZero();
+            assertThat(pacer.delayNanos(1)).isZero();
         }
     }
 
     @Test
     void anIdlePartitionNeverPauses() {
-        entries(100, MUCH, 1_000_000);
+        entries(100, LARGE, 1_000_000);
 
-        entries(100, MUCH - 1, 50_000_000);
+        entries(100, LARGE - 1, 50_000_000);
 
-        assertThat(pace.untilNext(1)).isZero();
+        assertThat(pacer.delayNanos(1)).isZero();
     }
 
     @Test
     void enoughWaitingBytesEndThePause() {
-        entries(100, MUCH, 1_000_000);
-        entries(100, MUCH, 50_000_000);
+        entries(100, LARGE, 1_000_000);
+        entries(100, LARGE, 50_000_000);
 
-        assertThat(pace.untilNext(ProposalPacer.ENOUGH_BYTES - 1)).isPositive();
-        assertThat(pace.untilNext(ProposalPacer.ENOUGH_BYTES)).isZero();
+        assertThat(pacer.delayNanos(ProposalPacer.FULL_ENTRY_BYTES - 1)).isPositive();
+        assertThat(pacer.delayNanos(ProposalPacer.FULL_ENTRY_BYTES)).isZero();
     }
 
     @Property
-    void noRestIsLong(@ForAll @Size(max = 100) List<@LongRange(max = Long.MAX_VALUE / 1_000) Long> durations) {
+    void noDelayExceedsTheMaximum(
+            @ForAll @Size(max = 100) List<@LongRange(max = Long.MAX_VALUE / 1_000) Long> durations) {
         for (long nanos : durations) {
-            entry(MUCH, nanos);
+            entry(LARGE, nanos);
 
-            assertThat(pace.untilNext(1)).isBetween(0L, ProposalPacer.LONGEST_REST_NANOS);
+            assertThat(pacer.delayNanos(1)).isBetween(0L, ProposalPacer.MAX_DELAY_NANOS);
         }
     }
 
@@ -61,11 +62,11 @@ class ProposalPacerTest {
     @Property(tries = 20)
     void pausesReduceLatencyOnABusyMachine(
             @ForAll @IntRange(min = 4, max = 30) int partitions, @ForAll @IntRange(min = 1, max = 4) int entryMillis) {
-        Machine restless = new Machine(partitions, entryMillis, false);
-        Machine resting = new Machine(partitions, entryMillis, true);
+        Machine unpaced = new Machine(partitions, entryMillis, false);
+        Machine paced = new Machine(partitions, entryMillis, true);
 
-        assertThat(resting.meanRecordNanos()).isLessThan(0.8 * restless.meanRecordNanos());
-        assertThat(resting.entries).isLessThan(restless.entries);
+        assertThat(paced.meanRecordNanos()).isLessThan(0.8 * unpaced.meanRecordNanos());
+        assertThat(paced.entries).isLessThan(unpaced.entries);
     }
 
     private void entries(int count, int bytes, long nanos) {
@@ -75,9 +76,9 @@ class ProposalPacerTest {
     }
 
     private void entry(int bytes, long nanos) {
-        pace.begin(bytes);
+        pacer.begin(bytes);
         now += nanos;
-        pace.settled();
+        pacer.settled();
     }
 
     /** One core that handles entries one after the other, and leaders with one entry in flight each. */
@@ -86,21 +87,21 @@ class ProposalPacerTest {
         /** With thirty partitions it takes seconds until each has learned how fast an entry can be. */
         private static final long RUN = TimeUnit.SECONDS.toNanos(30);
 
-        private final boolean rests;
+        private final boolean pacing;
         private final ArrayDeque<Leader> queue = new ArrayDeque<>();
         private long now;
         private double waited;
         private long records;
         private int entries;
 
-        Machine(int partitions, int entryMillis, boolean rests) {
-            this.rests = rests;
+        Machine(int partitions, int entryMillis, boolean pacing) {
+            this.pacing = pacing;
             List<Leader> leaders =
                     Stream.generate(Leader::new).limit(partitions).toList();
             Random random = new Random(1);
             long doneAt = 0;
             for (now = 0; now < RUN; now += STEP) {
-                leaders.forEach(Leader::takesARecord);
+                leaders.forEach(Leader::onRecord);
                 if (now >= doneAt && !queue.isEmpty()) {
                     queue.remove().settled();
                     doneAt = now + (long) (random.nextExponential() * TimeUnit.MILLISECONDS.toNanos(entryMillis));
@@ -113,15 +114,15 @@ class ProposalPacerTest {
         }
 
         private final class Leader {
-            private final ProposalPacer pace = new ProposalPacer(() -> now);
+            private final ProposalPacer pacer = new ProposalPacer(() -> now);
             private final List<Long> waiting = new ArrayList<>();
-            private final List<Long> underWay = new ArrayList<>();
+            private final List<Long> inFlight = new ArrayList<>();
 
-            void takesARecord() {
+            void onRecord() {
                 waiting.add(now);
-                if (underWay.isEmpty() && (!rests || pace.untilNext(MUCH) == 0)) {
-                    pace.begin(MUCH);
-                    underWay.addAll(waiting);
+                if (inFlight.isEmpty() && (!pacing || pacer.delayNanos(LARGE) == 0)) {
+                    pacer.begin(LARGE);
+                    inFlight.addAll(waiting);
                     waiting.clear();
                     queue.add(this);
                     entries++;
@@ -129,10 +130,10 @@ class ProposalPacerTest {
             }
 
             void settled() {
-                underWay.forEach(since -> waited += now - since);
-                records += underWay.size();
-                underWay.clear();
-                pace.settled();
+                inFlight.forEach(since -> waited += now - since);
+                records += inFlight.size();
+                inFlight.clear();
+                pacer.settled();
             }
         }
     }

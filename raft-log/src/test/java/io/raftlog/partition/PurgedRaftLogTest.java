@@ -32,7 +32,10 @@ import org.junit.jupiter.api.io.TempDir;
 class PurgedRaftLogTest {
     private static final int SEGMENT = 16 << 10;
     private static final int LAG = 64 << 10;
-    /** The open file, one that waits for its checkpoint, and one that was started meanwhile. */
+    /**
+     * The size limit without a lagging member: the open file, one that waits for its checkpoint, and one that was
+     * started meanwhile.
+     */
     private static final int WITHOUT_LAG = 6 * SEGMENT;
 
     private static final int HEADER_BYTES_PER_BATCH = 34;
@@ -178,7 +181,7 @@ class PurgedRaftLogTest {
         assertThat(Batches.read(fetched.batches())).first().asString().startsWith(first + "=");
     }
 
-    /** Even if a file of the Raft log then has only a few entries: it is their data that takes the disk space. */
+    /** The Raft log is purged even if its file has only a few entries, because their data takes the disk space. */
     @Test
     void segmentsBelowTheLogStartAreDeletedEverywhereInAnIdleTopic() throws Exception {
         appendMany(10);
@@ -296,12 +299,12 @@ class PurgedRaftLogTest {
     private void appendMany(int count) throws Exception {
         PartitionReplica leader = cluster.replica(cluster.awaitLeader());
         for (int left = count; left > 0; left -= MAX_BATCHES_PER_ENTRY) {
-            var answers = new ArrayList<CompletableFuture<AppendResult>>();
+            var futures = new ArrayList<CompletableFuture<AppendResult>>();
             for (int i = Math.min(left, MAX_BATCHES_PER_ENTRY); i > 0; i--) {
-                answers.add(leader.append(Batches.of("x")));
+                futures.add(leader.append(Batches.of("x")));
             }
-            for (CompletableFuture<AppendResult> answer : answers) {
-                assertThat(answer.get(ReplicaCluster.DEADLINE.toSeconds(), TimeUnit.SECONDS))
+            for (CompletableFuture<AppendResult> future : futures) {
+                assertThat(future.get(ReplicaCluster.DEADLINE.toSeconds(), TimeUnit.SECONDS))
                         .isInstanceOf(AppendResult.Appended.class);
                 appended++;
             }

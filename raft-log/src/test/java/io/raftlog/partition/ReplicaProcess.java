@@ -22,13 +22,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * One replica of one partition as a process of its own, so that it can be killed. A line on standard input is a request, a
- * line on standard output its answer:
+ * One replica of one partition as a process of its own, so that it can be killed. A line on standard input is a
+ * request, a line on standard output its response:
  *
  * <pre>
  *   append SEQUENCE VALUE   →  appended OFFSET | refused CODE
  *   read                    →  OFFSET=VALUE OFFSET=VALUE … | refused CODE
- *   status                  →  what the replica knows, for people
+ *   status                  →  the replica's status, for failure messages
  * </pre>
  */
 final class ReplicaProcess {

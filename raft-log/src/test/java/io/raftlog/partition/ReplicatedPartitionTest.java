@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.AbortedTransaction;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -98,8 +99,8 @@ class ReplicatedPartitionTest {
         return (FetchResult.Fetched) cluster.replica(node).fetch(0, 1 << 20, Isolation.READ_COMMITTED);
     }
 
-    private static AppendResult get(CompletableFuture<AppendResult> answer) throws Exception {
-        return answer.get(ReplicaCluster.DEADLINE.toSeconds(), TimeUnit.SECONDS);
+    private static AppendResult get(CompletableFuture<AppendResult> future) throws Exception {
+        return future.get(ReplicaCluster.DEADLINE.toSeconds(), TimeUnit.SECONDS);
     }
 
     @Test
@@ -157,6 +158,7 @@ class ReplicatedPartitionTest {
         assertThat(cluster.replica(follower).fetch(0, 1_000)).isInstanceOf(FetchResult.Refused.class);
     }
 
+    @Slow("waits until the leader steps down")
     @Test
     void aLeaderWithoutAMajorityReportsNoEndOffset() throws Exception {
         // The request fails when the leader steps down, which takes an election timeout.
@@ -174,26 +176,26 @@ class ReplicatedPartitionTest {
     @Test
     void onlyIdleProducersExpireAndTheyDoSoOnEveryReplica() throws Exception {
         Duration expiration = Duration.ofSeconds(100);
-        cluster.append(Batches.of(7, 0, "silent"));
+        cluster.append(Batches.of(7, 0, "idle"));
         expireProducers(0, expiration);
-        cluster.append(Batches.of(8, 0, "heard"));
+        cluster.append(Batches.of(8, 0, "active"));
         expireProducers(99, expiration);
-        assertThat(cluster.append(Batches.of(7, 0, "silent"))).isEqualTo(new AppendResult.Appended(0, true, 0));
+        assertThat(cluster.append(Batches.of(7, 0, "idle"))).isEqualTo(new AppendResult.Appended(0, true, 0));
 
         expireProducers(100, expiration);
 
         await().untilAsserted(() -> {
             for (int node = 1; node <= 3; node++) {
                 var machine = (PartitionStateMachine) cluster.replica(node).machine();
-                assertThat(machine.applied().remembersProducersBelow(1)).isFalse();
-                assertThat(machine.applied().remembersProducersBelow(2)).isTrue();
+                assertThat(machine.applied().hasProducersIdleSince(1)).isFalse();
+                assertThat(machine.applied().hasProducersIdleSince(2)).isTrue();
             }
         });
         // The leader's speculative state drops the producer just after the applied state. Until then this batch is
         // out of order, so polling cannot append it.
         await().until(() -> refusal(cluster.append(Batches.of(7, 5, "late"))) == ErrorCode.UNKNOWN_PRODUCER);
         assertThat(refusal(cluster.append(Batches.of(7, 1, "late")))).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
-        assertThat(cluster.append(Batches.of(8, 0, "heard"))).isEqualTo(new AppendResult.Appended(1, true, 0));
+        assertThat(cluster.append(Batches.of(8, 0, "active"))).isEqualTo(new AppendResult.Appended(1, true, 0));
         assertThat(cluster.append(Batches.of(9, 0, "new"))).isEqualTo(new AppendResult.Appended(2, false, 0));
     }
 

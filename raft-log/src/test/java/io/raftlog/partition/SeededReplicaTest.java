@@ -48,7 +48,7 @@ class SeededReplicaTest {
 
     @AfterEach
     void stop() {
-        cluster.seeds.letAllPass();
+        cluster.seeds.release();
         cluster.close();
         assertThat(cluster.halts()).isEmpty();
     }
@@ -136,7 +136,7 @@ class SeededReplicaTest {
         assertThat(cluster.replica(lagging).status().orElseThrow().highWatermark())
                 .isLessThan(appended);
 
-        cluster.seeds.letAllPass();
+        cluster.seeds.release();
         cluster.awaitAllAt(appended);
         assertAllEqualOnDisk();
     }
@@ -181,7 +181,7 @@ class SeededReplicaTest {
         Path oldest = logFiles(leader).get(0);
         assertThat(logFiles(leader)).hasSizeGreaterThan(2);
 
-        // No reader there would find the damage: the entries are purged. The leader is asked first.
+        // Replication cannot find the damage, because the entries are purged. The first seed comes from the leader.
         changeByte(oldest, RecordBatch.HEADER_BYTES + 4);
         cluster.start(lagging);
         cluster.awaitAllAt(appended);
@@ -200,7 +200,7 @@ class SeededReplicaTest {
         replica.verify(bytes -> true);
         assertThat(replica.hasUnverifiedFiles()).isFalse();
 
-        cluster.seeds.letAllPass();
+        cluster.seeds.release();
         cluster.awaitAllAt(appended);
 
         assertThat(replica.hasUnverifiedFiles()).isTrue();
@@ -293,12 +293,12 @@ class SeededReplicaTest {
 
     private void appendMany(int count) throws Exception {
         PartitionReplica leader = cluster.replica(cluster.awaitLeader());
-        var answers = new ArrayList<CompletableFuture<AppendResult>>();
+        var futures = new ArrayList<CompletableFuture<AppendResult>>();
         for (int i = 0; i < count; i++) {
-            answers.add(leader.append(Batches.of("x")));
+            futures.add(leader.append(Batches.of("x")));
         }
-        for (CompletableFuture<AppendResult> answer : answers) {
-            assertThat(answer.get(ReplicaCluster.DEADLINE.toSeconds(), TimeUnit.SECONDS))
+        for (CompletableFuture<AppendResult> future : futures) {
+            assertThat(future.get(ReplicaCluster.DEADLINE.toSeconds(), TimeUnit.SECONDS))
                     .isInstanceOf(AppendResult.Appended.class);
         }
         appended += count;

@@ -25,7 +25,7 @@ final class SimulatedGroup {
         this.random = random;
         PartitionId partition = new PartitionId(PartitionId.toTopicId(new UUID(4, 2)), 0);
         for (int id = 1; id <= 3; id++) {
-            nodes.add(new SimulatedReplica(id, partition, this::isTakenForLeader));
+            nodes.add(new SimulatedReplica(id, partition, this::isConfirmedLeader));
         }
     }
 
@@ -51,7 +51,7 @@ final class SimulatedGroup {
         cutOff = null;
     }
 
-    private boolean hear(SimulatedReplica one, SimulatedReplica other) {
+    private boolean connected(SimulatedReplica one, SimulatedReplica other) {
         return one == other || (one != cutOff && other != cutOff);
     }
 
@@ -61,7 +61,7 @@ final class SimulatedGroup {
         List<SimulatedReplica> voters = new ArrayList<>();
         for (SimulatedReplica other : nodes) {
             if (other != candidate
-                    && hear(candidate, other)
+                    && connected(candidate, other)
                     && isUpToDate(candidate.log, other.log)
                     && random.nextInt(4) > 0) {
                 voters.add(other);
@@ -77,11 +77,11 @@ final class SimulatedGroup {
         elections++;
     }
 
-    private boolean isTakenForLeader(SimulatedReplica node) {
-        long by = nodes.stream()
-                .filter(other -> hear(node, other) && other.term <= node.term)
+    private boolean isConfirmedLeader(SimulatedReplica node) {
+        long supporters = nodes.stream()
+                .filter(other -> connected(node, other) && other.term <= node.term)
                 .count();
-        return node.leads && 2 * by > nodes.size();
+        return node.leads && 2 * supporters > nodes.size();
     }
 
     /** Raft §5.4.1. */
@@ -94,7 +94,7 @@ final class SimulatedGroup {
 
     /** A follower receives a message with {@code entries} entries from a replica that believes that it leads. */
     void replicate(SimulatedReplica leader, SimulatedReplica follower, int entries) {
-        if (!leader.leads || leader == follower || !hear(leader, follower)) {
+        if (!leader.leads || leader == follower || !connected(leader, follower)) {
             return;
         }
         if (follower.term > leader.term) {
@@ -125,11 +125,12 @@ final class SimulatedGroup {
     }
 
     private boolean isOnMajority(SimulatedReplica leader, int end) {
-        long having = nodes.stream()
-                .filter(node ->
-                        hear(leader, node) && node.term == leader.term && equalEntries(leader.log, node.durable) >= end)
+        long replicas = nodes.stream()
+                .filter(node -> connected(leader, node)
+                        && node.term == leader.term
+                        && equalEntries(leader.log, node.durable) >= end)
                 .count();
-        return 2 * having > nodes.size();
+        return 2 * replicas > nodes.size();
     }
 
     private static int equalEntries(List<Entry> one, List<Entry> other) {
@@ -152,7 +153,7 @@ final class SimulatedGroup {
     void progress() {
         SimulatedReplica leader = leader();
         if (leader == cutOff && random.nextInt(8) == 0) {
-            // The others hear from no leader and soon elect one.
+            // The others receive nothing from the leader, and soon elect another.
             elect();
         }
         SimulatedReplica follower = any();

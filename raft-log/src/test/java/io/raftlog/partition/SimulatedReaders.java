@@ -25,7 +25,7 @@ final class SimulatedReaders {
     private final Set<Map.Entry<Long, String>> withheld = new HashSet<>();
 
     /**
-     * A record that one reader got must be returned to every reader at that offset, for ever.
+     * A record that one reader got must be returned to every reader at that offset, forever.
      *
      * @return whether there was a record
      */
@@ -62,7 +62,7 @@ final class SimulatedReaders {
      *
      * @param log final content of all replicas
      */
-    int rightlyWithheld(Map<Long, String> log) {
+    int withheldAndTruncated(Map<Long, String> log) {
         Set<Map.Entry<Long, String>> gone = new HashSet<>(withheld);
         gone.removeAll(log.entrySet());
         return gone.size();

@@ -71,7 +71,7 @@ final class SimulatedReplica implements RaftGroupHandle {
     /** What is left after a restart. */
     final List<Entry> durable = new ArrayList<>();
     /** Entries whose headers are being forced, at the same time as their data. */
-    private List<Entry> onTheirWay = List.of();
+    private List<Entry> beingForced = List.of();
 
     private final Deque<Task> tasks = new ArrayDeque<>();
     private final Map<Entry, CompletableFuture<ByteBuffer>> proposals = new LinkedHashMap<>();
@@ -83,11 +83,11 @@ final class SimulatedReplica implements RaftGroupHandle {
     int committed;
 
     private int applied;
-    private int forgotten;
+    private int expired;
     private PartitionReplica replica;
     private PartitionStateMachine machine;
 
-    /** @param leads whether a majority would accept something from it now */
+    /** @param leads whether a majority would confirm the replica's leadership now */
     SimulatedReplica(int id, PartitionId partition, Predicate<SimulatedReplica> leads) throws IOException {
         this.id = id;
         this.partition = partition;
@@ -122,8 +122,8 @@ final class SimulatedReplica implements RaftGroupHandle {
     void crash(Random random) throws IOException {
         disk.crash(random);
         int forced = durable.size();
-        durable.addAll(onTheirWay.subList(0, random.nextInt(onTheirWay.size() + 1)));
-        onTheirWay = List.of();
+        durable.addAll(beingForced.subList(0, random.nextInt(beingForced.size() + 1)));
+        beingForced = List.of();
         tasks.clear();
         proposals.clear();
         leads = false;
@@ -153,7 +153,7 @@ final class SimulatedReplica implements RaftGroupHandle {
         }
     }
 
-    /** It crashes during its next work, after this many disk operations. */
+    /** Makes the replica crash after this many more disk operations. */
     void crashAfter(int operations) {
         disk.crashAfter(operations);
     }
@@ -166,14 +166,14 @@ final class SimulatedReplica implements RaftGroupHandle {
         return machine;
     }
 
-    /** It has won an election. */
+    /** The replica has won an election. */
     void lead(long newTerm) {
         term = newTerm;
         leads = true;
         enter(new Entry(newTerm, null, List.of()));
     }
 
-    /** It learns of another leader or a higher term. */
+    /** The replica learns of another leader or a higher term. */
     void follow(long higherTerm, Random random) {
         term = higherTerm;
         if (leads) {
@@ -223,7 +223,7 @@ final class SimulatedReplica implements RaftGroupHandle {
         machine.truncate(index);
     }
 
-    /** The log thread does this much of its work, and forces it. */
+    /** Runs this many tasks of the log thread, and forces the result. */
     void work(int count) {
         List<Entry> written = new ArrayList<>();
         for (int i = 0; i < count && !tasks.isEmpty(); i++) {
@@ -241,9 +241,9 @@ final class SimulatedReplica implements RaftGroupHandle {
 
     private void force(List<Entry> written) {
         if (!written.isEmpty()) {
-            onTheirWay = List.copyOf(written);
+            beingForced = List.copyOf(written);
             machine.flush(durable.size() + written.size() - 1L);
-            onTheirWay = List.of();
+            beingForced = List.of();
             durable.addAll(written);
             written.clear();
         }
@@ -268,9 +268,9 @@ final class SimulatedReplica implements RaftGroupHandle {
             }
             return true;
         }
-        int remembered = machine.applied().rememberedProducers();
+        int remembered = machine.applied().producerCount();
         ByteBuffer reply = machine.apply(position, entry.command.duplicate());
-        forgotten += Math.max(0, remembered - machine.applied().rememberedProducers());
+        expired += Math.max(0, remembered - machine.applied().producerCount());
         CompletableFuture<ByteBuffer> proposal = proposals.remove(entry);
         if (proposal != null) {
             proposal.complete(reply);
@@ -279,8 +279,8 @@ final class SimulatedReplica implements RaftGroupHandle {
     }
 
     /** Number of producers that a command has expired. */
-    int forgotten() {
-        return forgotten;
+    int expired() {
+        return expired;
     }
 
     void checkpoint() throws IOException {
@@ -294,7 +294,7 @@ final class SimulatedReplica implements RaftGroupHandle {
     public CompletableFuture<Void> readBarrier() {
         return confirmed.test(this)
                 ? CompletableFuture.completedFuture(null)
-                : CompletableFuture.failedFuture(new IOException("no majority takes node " + id + " for the leader"));
+                : CompletableFuture.failedFuture(new IOException("no majority confirms node " + id + " as the leader"));
     }
 
     @Override

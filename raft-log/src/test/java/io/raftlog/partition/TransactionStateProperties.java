@@ -58,7 +58,7 @@ class TransactionStateProperties {
         BatchMeta batch = number == 0 ? plain : plain.in(new TransactionPart(number, null));
         Admission admission = state.decide(batch);
         if (admission instanceof Admission.Refused refused && refused.refusal().code() == ErrorCode.UNKNOWN_PRODUCER) {
-            // Forgotten as idle: it begins again.
+            // The producer has expired, so it starts again at sequence 0.
             sequences[producer] = 0;
             return;
         }

@@ -42,7 +42,7 @@ class WriteQueueProperties {
      */
     record Step(Kind kind, int amount) {}
 
-    /** Without data it begins and ends with the same offset. */
+    /** An entry without data has equal base and next offsets. */
     private record Entry(long index, long baseOffset, long nextOffset, ByteBuffer bytes) {
         static Entry plain(long index, long offset) {
             return new Entry(index, offset, offset, ByteBuffer.allocate(0));
@@ -62,7 +62,7 @@ class WriteQueueProperties {
 
     private int unflushed;
     /** What the last flush reported as being on disk, minus later truncations. */
-    private long saidOnDisk;
+    private long reportedOnDisk;
 
     private int values;
 
@@ -77,7 +77,7 @@ class WriteQueueProperties {
     }
 
     @Property(tries = 300)
-    void thePartitionLogHoldsWhatTheRaftLogSays(@ForAll("steps") List<Step> steps) throws IOException {
+    void thePartitionLogMatchesTheRaftLog(@ForAll("steps") List<Step> steps) throws IOException {
         for (Step step : steps) {
             take(step);
         }
@@ -95,13 +95,13 @@ class WriteQueueProperties {
         for (Step step : steps) {
             take(step);
             assertHolds(raftLog.stream()
-                    .filter(entry -> entry.index() <= saidOnDisk)
+                    .filter(entry -> entry.index() <= reportedOnDisk)
                     .toList());
         }
         append();
         work(tasks.size());
 
-        assertThat(saidOnDisk).isEqualTo(raftLog.size() - 1);
+        assertThat(reportedOnDisk).isEqualTo(raftLog.size() - 1);
     }
 
     private void take(Step step) throws IOException {
@@ -153,7 +153,7 @@ class WriteQueueProperties {
             raftLog.subList(keep, raftLog.size()).clear();
             tasks.add(new Task(null, keep));
             queue.truncate(keep);
-            saidOnDisk = Math.min(saidOnDisk, keep - 1);
+            reportedOnDisk = Math.min(reportedOnDisk, keep - 1);
         }
     }
 
@@ -169,7 +169,7 @@ class WriteQueueProperties {
             onDisk.add(entry);
             unflushed++;
             if (tasks.isEmpty() || tasks.get(0).entry() == null || i + 1 == amount) {
-                saidOnDisk = queue.flush(entry.index());
+                reportedOnDisk = queue.flush(entry.index());
                 unflushed = 0;
             }
         }
@@ -190,7 +190,7 @@ class WriteQueueProperties {
     private void reopen() throws IOException {
         log = PartitionLog.open(Path.of("/partition"), new LogSettings(600, 100), disk);
         queue = new WriteQueue(log);
-        saidOnDisk = -1;
+        reportedOnDisk = -1;
     }
 
     @Provide

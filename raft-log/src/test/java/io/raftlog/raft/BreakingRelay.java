@@ -60,15 +60,15 @@ final class BreakingRelay implements Closeable {
             var to = new Socket(InetAddress.getLoopbackAddress(), target);
             open.add(to);
             var left = new AtomicInteger(minBytes + random.nextInt(maxBytes - minBytes));
-            start(() -> pass(from, to, left));
-            start(() -> pass(to, from, left));
+            start(() -> forward(from, to, left));
+            start(() -> forward(to, from, left));
         } catch (IOException e) {
             from.close();
             throw e;
         }
     }
 
-    private void pass(Socket from, Socket to, AtomicInteger left) {
+    private void forward(Socket from, Socket to, AtomicInteger left) {
         byte[] buffer = new byte[1024];
         try (from;
                 to) {
@@ -77,10 +77,10 @@ final class BreakingRelay implements Closeable {
                 if (read < 0) {
                     return;
                 }
-                boolean lasts = healed;
+                boolean unlimited = healed;
                 int before = left.getAndAdd(-read);
-                to.getOutputStream().write(buffer, 0, lasts ? read : Math.max(0, Math.min(read, before)));
-                if (before <= read && !lasts) {
+                to.getOutputStream().write(buffer, 0, unlimited ? read : Math.max(0, Math.min(read, before)));
+                if (before <= read && !unlimited) {
                     broken.incrementAndGet();
                     return;
                 }

@@ -41,7 +41,9 @@ class EntryDataIsForcedTest {
         }
 
         assertThat(disk.forcing).as("threads that forced data").contains("entry-data");
-        assertThat(disk.tooEarly).as("applied before their data were forced").isEmpty();
+        assertThat(disk.appliedBeforeForce)
+                .as("applied before their data were forced")
+                .isEmpty();
     }
 
     /** A single replica: what it applies is committed only because it is on this disk. */
@@ -49,7 +51,7 @@ class EntryDataIsForcedTest {
         private static final long FORCE_NANOS = Duration.ofMillis(20).toNanos();
 
         private final List<String> forcing = new CopyOnWriteArrayList<>();
-        private final List<EntryPosition> tooEarly = new CopyOnWriteArrayList<>();
+        private final List<EntryPosition> appliedBeforeForce = new CopyOnWriteArrayList<>();
         private volatile long forced;
 
         @Override
@@ -66,7 +68,7 @@ class EntryDataIsForcedTest {
         @Override
         public ByteBuffer apply(EntryPosition position, ByteBuffer command) {
             if (position.index() > forced) {
-                tooEarly.add(position);
+                appliedBeforeForce.add(position);
             }
             return super.apply(position, command);
         }

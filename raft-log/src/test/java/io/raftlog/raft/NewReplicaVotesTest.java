@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 class NewReplicaVotesTest {
     private static final UUID GROUP = new UUID(19, 95);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
-    private static final Duration ELECTION = Duration.ofMillis(400);
+    private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(400);
     private static final String VOTE = "RaftServerImpl.requestVote";
 
     @TempDir
@@ -73,16 +73,17 @@ class NewReplicaVotesTest {
 
     @Slow("elections that fail, with pauses between them")
     @Test
-    void aReplicaThatMayHaveLostItsEntriesDoesNot() throws Exception {
-        var asked = new AtomicInteger();
+    void theVoteOfAReplicaThatMayHaveLostItsEntriesDoesNotCount() throws Exception {
+        var voteRequests = new AtomicInteger();
         Object candidateWithEntries = second.raftServer().getId();
         CodeInjectionForTesting.put(
                 VOTE,
-                (voter, candidate, details) -> candidate.equals(candidateWithEntries) && asked.incrementAndGet() > 0);
+                (voter, candidate, details) ->
+                        candidate.equals(candidateWithEntries) && voteRequests.incrementAndGet() > 0);
         third.addGroup(GROUP, members, ReplicaHistory.UNKNOWN);
 
         // With its vote, there would be a leader after a pre-vote and a vote.
-        await().until(() -> asked.get() > 2);
+        await().until(() -> voteRequests.get() > 2);
         assertThat(status(second).leader() || status(third).leader()).isFalse();
     }
 
@@ -96,7 +97,7 @@ class NewReplicaVotesTest {
                         member.nodeId(),
                         folder.resolve("node-" + member.nodeId()),
                         member.address(),
-                        ELECTION,
+                        ELECTION_TIMEOUT,
                         (reason, cause) -> {
                             throw new AssertionError(reason, cause);
                         }),

@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
 class PromotedListenerTest {
     private static final UUID GROUP = new UUID(17, 45);
     private static final Duration DEADLINE = Duration.ofSeconds(20);
-    private static final Duration ELECTION = Duration.ofMillis(400);
+    private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(400);
     /** Longer than the first sleep of an election timer. */
-    private static final Duration SLOW = Duration.ofMillis(700);
+    private static final Duration DELAY = Duration.ofMillis(700);
 
     private static final int JOINING = 4;
 
@@ -39,20 +39,20 @@ class PromotedListenerTest {
     /** Logs the change of members with the replica's lock held, before the new member's timer is stopped. */
     private final Logger members = (Logger) LoggerFactory.getLogger(RaftServer.Division.class);
 
-    private final Slowness slowness = new Slowness();
+    private final DelayingAppender appender = new DelayingAppender();
     private Level level;
 
     @BeforeEach
     void slowDown() {
         level = members.getLevel();
         members.setLevel(Level.INFO);
-        slowness.start();
-        members.addAppender(slowness);
+        appender.start();
+        members.addAppender(appender);
     }
 
     @AfterEach
     void undo() {
-        members.detachAppender(slowness);
+        members.detachAppender(appender);
         members.setLevel(level);
     }
 
@@ -75,15 +75,15 @@ class PromotedListenerTest {
             joining.joinGroup(GROUP, before, all.get(3).address());
 
             await().atMost(DEADLINE).until(() -> {
-                // Again and again: the leader gives up if the new member is slow to catch up.
+                // Retry on each poll, because the leader aborts the change if the new member catches up slowly.
                 hosts.subList(0, 3).forEach(host -> host.setMembers(GROUP, after));
                 return joining.membership(GROUP)
                         .filter(known -> known.settled() && known.voters().contains(JOINING))
                         .isPresent();
             });
-            assertThat(slowness.times).hasPositiveValue();
-            // If it became leader, it would be this slow each time.
-            members.detachAppender(slowness);
+            assertThat(appender.times).hasPositiveValue();
+            // Otherwise every later configuration change of this member would be as slow.
+            members.detachAppender(appender);
             // One of three members is gone, so nothing is committed without the new one.
             hosts.get(1).close();
             assertThat(hosts.get(0).submit(GROUP, after, ByteBuffer.wrap(new byte[3]), DEADLINE))
@@ -101,7 +101,7 @@ class PromotedListenerTest {
                         member.nodeId(),
                         folder.resolve("node-" + member.nodeId()),
                         member.address(),
-                        ELECTION,
+                        ELECTION_TIMEOUT,
                         (reason, cause) -> {
                             throw new AssertionError(reason, cause);
                         }),
@@ -109,14 +109,14 @@ class PromotedListenerTest {
     }
 
     /** Makes the new member's change of configuration take longer than its timer sleeps. */
-    private static final class Slowness extends UnsynchronizedAppenderBase<ILoggingEvent> {
+    private static final class DelayingAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
         private final AtomicInteger times = new AtomicInteger();
 
         @Override
         protected void append(ILoggingEvent event) {
             String message = event.getFormattedMessage();
             if (message.startsWith("n" + JOINING + "@") && message.contains("set configuration")) {
-                long end = System.nanoTime() + SLOW.toNanos();
+                long end = System.nanoTime() + DELAY.toNanos();
                 while (System.nanoTime() - end < 0) {
                     LockSupport.parkNanos(end - System.nanoTime());
                 }

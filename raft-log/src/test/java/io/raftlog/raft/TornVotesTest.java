@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is left after a full disk has torn the vote files of all members of a group. */
+/** Recovery after a full disk has torn the vote files of all members of a group. */
 class TornVotesTest {
     private static final UUID GROUP = new UUID(17, 42);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -43,7 +43,7 @@ class TornVotesTest {
             for (int command = 0; command < COMMANDS - 1; command++) {
                 submit(hosts.get(command % hosts.size()), command);
             }
-            // In the first term the members are new and backed up for that reason alone.
+            // In the first term the backup is written anyway, because the members are new. So force later terms.
             elect(hosts.get(1));
             elect(hosts.get(2));
             submit(hosts.get(0), COMMANDS - 1);

@@ -379,8 +379,8 @@ final class Mutants {
                     "M25-asked",
                     "a vote is told without a look at what was told before",
                     List.of(in(RAFT + "transport.PeerCalls", "vote")
-                            .calls(RAFT + "transport.PeerCalls", "mayLeave")
-                            .becomes(RAFT + "transport.TransportBugs#anyVoteMayLeave")),
+                            .calls(RAFT + "transport.PeerCalls", "maySend")
+                            .becomes(RAFT + "transport.TransportBugs#anyVoteMayBeSent")),
                     new Detector(
                             RAFT_LOG,
                             RAFT + "transport.DurableVotesTest",

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Recognizes the batches of aborted transactions. No reader of committed records sees them, so they neither stay nor
- * replace earlier records.
+ * Recognizes the batches of aborted transactions. No reader of committed records sees them, so compaction removes them,
+ * and they replace no earlier record.
  *
  * <p>Immutable.
  */

@@ -22,8 +22,8 @@ import java.util.List;
 final class CleanedFile {
     private static final int BUFFER_BYTES = 1 << 20;
 
-    /** Forced in pieces: forcing a whole segment at once would delay the writers' fsyncs. */
-    private static final int FORCED_BYTES = 8 << 20;
+    /** The file is forced in steps, because forcing a whole segment at once would delay the fsyncs of appends. */
+    private static final int FORCE_INTERVAL_BYTES = 8 << 20;
 
     private final Disk disk;
     private final SegmentFiles files;
@@ -33,7 +33,7 @@ final class CleanedFile {
     private int size;
     private int unforced;
 
-    // Offsets since the last batch that was written; none if both are equal.
+    // The range of removed offsets since the last written batch. It is empty if both ends are equal.
     private long gapFrom;
     private long gapTo;
     private int gapEpoch = RecordBatch.NO_LEADER_EPOCH;
@@ -64,7 +64,7 @@ final class CleanedFile {
         gapTo = gapFrom;
     }
 
-    /** No records are left up to this offset. */
+    /** Extends the range of removed offsets to {@code nextOffset}, exclusive. */
     void skipTo(long nextOffset, int leaderEpoch) {
         gapTo = nextOffset;
         gapEpoch = leaderEpoch;
@@ -99,7 +99,7 @@ final class CleanedFile {
         file.write(List.of(buffer), size - buffer.remaining());
         unforced += buffer.remaining();
         buffer.clear();
-        if (unforced >= FORCED_BYTES) {
+        if (unforced >= FORCE_INTERVAL_BYTES) {
             file.force();
             unforced = 0;
         }
@@ -108,7 +108,8 @@ final class CleanedFile {
     /**
      * The segment, complete and durable except for its indexes and its final name.
      *
-     * @param lastModifiedMs that of the files that it replaces, or -1. Records without a timestamp expire by it.
+     * @param lastModifiedMs the modification time of the replaced files, or -1. Retention uses it for records without a
+     *     timestamp
      */
     Segment complete(long lastModifiedMs) throws IOException {
         closeGap();
@@ -120,7 +121,7 @@ final class CleanedFile {
         return new Segment(files, file, indexes, size);
     }
 
-    /** Closes and deletes it. */
+    /** Closes and deletes the file. */
     void discard() throws IOException {
         file.close();
         disk.delete(files.cleaned());

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * The file that keeps a log's {@link CompactionProgress} across restarts:
  *
  * <pre>
- *   magic 4 "RLCM" | version 2 | first dirty offset 8 | earliest end of a tombstone 8 | CRC-32C of all before 4
+ *   magic 4 "RLCM" | version 2 | first dirty offset 8 | earliest delete horizon 8 | CRC-32C of all before 4
  * </pre>
  *
  * It only saves work: without it the whole log is compacted again, with the same result.
@@ -57,7 +57,7 @@ record CompactionMark(Disk disk, Path directory) {
                 .putInt(MAGIC)
                 .putShort(VERSION)
                 .putLong(progress.firstDirtyOffset())
-                .putLong(progress.earliestTombstoneEndMs());
+                .putLong(progress.earliestDeleteHorizonMs());
         bytes.putInt(crcOf(bytes)).flip();
         Path temporary = Disk.temporary(path());
         disk.delete(temporary);

@@ -10,19 +10,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides which records compaction keeps.
  *
- * <p>A transaction's records go first. Its marker is kept as long as a tombstone from then on, and its line in the index
- * of aborted transactions goes with it: a line without a marker would make readers skip all later transactions of the
+ * <p>A transaction's records are removed first. Its marker is then retained like a tombstone, and its entry in the
+ * transaction index is removed with it: an entry without a marker would make readers skip all later transactions of the
  * producer.
  *
  * <p>Confined to the compacting thread.
  *
  * @param keysEnd keys at or above this offset were not read, so everything there is kept
- * @param tombstoneEndMs until when tombstones are kept that this run reads for the first time
+ * @param deleteHorizonMs the time until which tombstones are kept if this run is the first to read them
  */
-record CompactionRule(KeyOffsets keys, AbortedRecords aborted, long keysEnd, long nowMs, long tombstoneEndMs) {
+record CompactionRule(KeyOffsets keys, AbortedRecords aborted, long keysEnd, long nowMs, long deleteHorizonMs) {
     /**
-     * @param producers those with records in the transaction that is open at this point of the log; updated for the
-     *     next batch
+     * @param producers the producers with records in the transaction that is open at this point of the log; updated for
+     *     the next batch
      */
     RecordBatchFilter.Filtered applyTo(RecordBatch batch, Set<Long> producers) {
         if (batch.isControl() && producers.remove(batch.producerId())) {
@@ -43,7 +43,7 @@ record CompactionRule(KeyOffsets keys, AbortedRecords aborted, long keysEnd, lon
                 batch,
                 (offset, key, hasValue) ->
                         !dropsAll && (batch.isControl() || keeps(offset, key, hasValue || !dropsTombstones)),
-                tombstoneEndMs,
+                deleteHorizonMs,
                 RecordBatch.MAX_UNCOMPRESSED_BYTES);
     }
 

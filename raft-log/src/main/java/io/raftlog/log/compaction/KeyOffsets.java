@@ -18,7 +18,7 @@ public final class KeyOffsets {
     private static final int HASH_BYTES = 32;
 
     /** Maximum load factor: above it, finding a free slot takes too long. */
-    private static final double FULL = 0.8;
+    private static final double MAX_LOAD_FACTOR = 0.8;
 
     // Three longs for each slot: two halves of the hash, and offset + 1. The last is 0 if the slot is free.
     private final long[] table;
@@ -29,10 +29,10 @@ public final class KeyOffsets {
     private byte[] keyBytes = new byte[256];
     private int size;
 
-    /** @param bytes of memory, all allocated now */
+    /** @param bytes size of the table, which is allocated at once */
     KeyOffsets(int bytes) {
         slots = Math.max(2, bytes / BYTES_PER_SLOT);
-        capacity = Math.max(1, (int) (FULL * slots));
+        capacity = Math.max(1, (int) (MAX_LOAD_FACTOR * slots));
         table = new long[3 * slots];
         try {
             digest = MessageDigest.getInstance("SHA-256");

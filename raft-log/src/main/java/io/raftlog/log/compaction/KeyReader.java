@@ -58,8 +58,7 @@ record KeyReader(KeyOffsets keys, AbortedRecords aborted, BatchReader batches) {
             }
             return ALL;
         } catch (CorruptBatchException undecodable) {
-            // The CRC is right, so the producer sent it like this. The batch stays, and so do the records that it could
-            // replace.
+            // The CRC is valid, so the producer sent these bytes. The batch is kept and replaces no earlier record.
             return ALL;
         }
     }

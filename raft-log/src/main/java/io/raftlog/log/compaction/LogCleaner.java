@@ -24,21 +24,21 @@ import java.util.List;
  */
 public final class LogCleaner {
     private final KeyOffsets keys;
-    private final IoThrottle pace;
+    private final IoThrottle throttle;
 
     /**
-     * @param memoryBytes for keys: 24 bytes each, and a fifth stays free
-     * @param pace asked before each read and write
+     * @param memoryBytes size of the key table, which needs 30 bytes per key
+     * @param throttle called before each read and write
      */
-    public LogCleaner(int memoryBytes, IoThrottle pace) {
+    public LogCleaner(int memoryBytes, IoThrottle throttle) {
         this.keys = new KeyOffsets(memoryBytes);
-        this.pace = pace;
+        this.throttle = throttle;
     }
 
     /** How far a log is compacted, according to its files. */
     public static CompactionProgress progressOf(PartitionLog log) throws IOException {
-        CompactionProgress noted = new CompactionMark(log.disk(), log.directory()).read();
-        return noted.firstDirtyOffset() > log.endOffset() ? CompactionProgress.NONE : noted;
+        CompactionProgress saved = new CompactionMark(log.disk(), log.directory()).read();
+        return saved.firstDirtyOffset() > log.endOffset() ? CompactionProgress.NONE : saved;
     }
 
     /**
@@ -62,7 +62,7 @@ public final class LogCleaner {
                 log,
                 new CompactionRule(keys, aborted, keysEnd, nowMs, saturatedSum(nowMs, deleteRetentionMs)),
                 batches,
-                bytes -> spend(log, bytes));
+                bytes -> acquire(log, bytes));
         List<SealedSegment> covered = segments.stream()
                 .filter(segment -> segment.baseOffset() < keysEnd)
                 .toList();
@@ -70,7 +70,7 @@ public final class LogCleaner {
                 SealedSegment.groups(covered, log.settings().segmentBytes())) {
             cleaning.clean(group);
         }
-        CompactionProgress after = new CompactionProgress(keysEnd, cleaning.earliestTombstoneEndMs());
+        CompactionProgress after = new CompactionProgress(keysEnd, cleaning.earliestDeleteHorizonMs());
         if (!after.equals(before)) {
             new CompactionMark(log.disk(), log.directory()).write(after);
         }
@@ -84,14 +84,14 @@ public final class LogCleaner {
 
     /** The cursor's current batch. */
     private RecordBatch read(PartitionLog log, BatchCursor cursor) throws IOException {
-        spend(log, cursor.header().sizeInBytes());
+        acquire(log, cursor.header().sizeInBytes());
         cursor.requireCrc();
         return cursor.batch();
     }
 
-    private void spend(PartitionLog log, long bytes) throws CleaningStoppedException {
-        if (log.isClosed() || !pace.acquire(bytes)) {
-            throw new CleaningStoppedException("the cleaning of " + log.directory() + " was told to stop");
+    private void acquire(PartitionLog log, long bytes) throws CleaningStoppedException {
+        if (log.isClosed() || !throttle.acquire(bytes)) {
+            throw new CleaningStoppedException("the cleaning of " + log.directory() + " was stopped");
         }
     }
 

@@ -23,32 +23,32 @@ import java.util.Set;
  * <p>Confined to one thread.
  */
 final class SegmentCleaning {
-    /** Asked before bytes are written. */
-    interface Spending {
-        void spend(long bytes) throws CleaningStoppedException;
+    /** Called before bytes are written. */
+    interface WriteThrottle {
+        void acquire(long bytes) throws CleaningStoppedException;
     }
 
     private final PartitionLog log;
     private final CompactionRule rule;
     private final BatchReader batches;
-    private final Spending writing;
+    private final WriteThrottle throttle;
     /** Producers with records left in the transaction that is open where the last segment ends. */
     private Set<Long> inTransaction = new HashSet<>();
 
-    private long earliestTombstoneEndMs = CompactionProgress.NO_TOMBSTONE;
+    private long earliestDeleteHorizonMs = CompactionProgress.NO_TOMBSTONE;
     private long removedRecords;
     private long bytesAfter;
 
-    SegmentCleaning(PartitionLog log, CompactionRule rule, BatchReader batches, Spending writing) {
+    SegmentCleaning(PartitionLog log, CompactionRule rule, BatchReader batches, WriteThrottle throttle) {
         this.log = log;
         this.rule = rule;
         this.batches = batches;
-        this.writing = writing;
+        this.throttle = throttle;
     }
 
     /** When the first of the tombstones that remain may be dropped. */
-    long earliestTombstoneEndMs() {
-        return earliestTombstoneEndMs;
+    long earliestDeleteHorizonMs() {
+        return earliestDeleteHorizonMs;
     }
 
     long removedRecords() {
@@ -102,7 +102,7 @@ final class SegmentCleaning {
             if (filtered.changed()) {
                 return true;
             }
-            noteTombstones(filtered);
+            trackDeleteHorizon(filtered);
         }
         inTransaction = producers;
         return false;
@@ -118,16 +118,16 @@ final class SegmentCleaning {
                 target.skipTo(batch.nextOffset(), batch.leaderEpoch());
             } else {
                 RecordBatch left = filtered.rewritten().orElse(batch);
-                writing.spend(left.sizeInBytes());
+                throttle.acquire(left.sizeInBytes());
                 target.add(left);
             }
-            noteTombstones(filtered);
+            trackDeleteHorizon(filtered);
         }
     }
 
-    private void noteTombstones(Filtered filtered) {
+    private void trackDeleteHorizon(Filtered filtered) {
         if (filtered.tombstonesKept()) {
-            earliestTombstoneEndMs = Math.min(earliestTombstoneEndMs, filtered.deleteHorizonMs());
+            earliestDeleteHorizonMs = Math.min(earliestDeleteHorizonMs, filtered.deleteHorizonMs());
         }
     }
 
@@ -138,7 +138,7 @@ final class SegmentCleaning {
         try {
             return rule.applyTo(batch, producers);
         } catch (CorruptBatchException undecodable) {
-            // The CRC is right, so the producer sent it like this.
+            // The CRC is valid, so the producer sent these bytes.
             if (batch.isTransactional()) {
                 producers.add(batch.producerId());
             }

@@ -26,7 +26,7 @@ public final class ChecksummedFile {
 
     /**
      * @param magic first bytes of every file of this kind
-     * @param version the newest format version that this program reads, and that it writes unless told otherwise
+     * @param version the newest format version that this program reads, and that it writes by default
      */
     public ChecksummedFile(Disk disk, Path path, int magic, int version) {
         this.disk = disk;
@@ -44,7 +44,7 @@ public final class ChecksummedFile {
         write(version, content);
     }
 
-    /** Like {@link #write(ByteBuffer)}, in an earlier format, so that older versions can read it. */
+    /** Like {@link #write(ByteBuffer)}, in the format of a given cluster level. */
     public void write(int format, ByteBuffer content) throws IOException {
         Path directory = directory();
         Path temporary = Disk.temporary(path);
@@ -95,7 +95,7 @@ public final class ChecksummedFile {
             throw new CorruptLogException(path, 0, "is cut short, " + size + " bytes are left");
         }
         if (prefix.getInt() != magic) {
-            throw new CorruptLogException(path, 0, "does not begin as such a file does");
+            throw new CorruptLogException(path, 0, "has a wrong magic number");
         }
         short format = prefix.getShort();
         int length = prefix.getInt();
@@ -106,8 +106,8 @@ public final class ChecksummedFile {
     }
 
     private ByteBuffer contentOf(ByteBuffer bytes) throws IOException {
-        ByteBuffer guarded = bytes.duplicate().limit(bytes.limit() - Integer.BYTES);
-        if (bytes.getInt(bytes.limit() - Integer.BYTES) != crcOf(guarded.duplicate())) {
+        ByteBuffer covered = bytes.duplicate().limit(bytes.limit() - Integer.BYTES);
+        if (bytes.getInt(bytes.limit() - Integer.BYTES) != crcOf(covered.duplicate())) {
             throw new CorruptLogException(path, 0, "has a wrong CRC");
         }
         short found = bytes.getShort(Integer.BYTES);
@@ -117,7 +117,7 @@ public final class ChecksummedFile {
         if (found < 1) {
             throw new CorruptLogException(path, Integer.BYTES, "has format " + found);
         }
-        return guarded.position(PREFIX_BYTES).slice();
+        return covered.position(PREFIX_BYTES).slice();
     }
 
     private Path directory() throws IOException {

@@ -32,7 +32,7 @@ public interface Disk {
     void rename(Path from, Path to) throws IOException;
 
     /**
-     * Deletes a file; a thread that has it open can go on reading. Durable with the next {@link #syncDirectory}. Does
+     * Deletes a file; a thread that has it open can still read it. Durable with the next {@link #syncDirectory}. Does
      * nothing if there is no such file.
      */
     void delete(Path file) throws IOException;

@@ -10,10 +10,10 @@ import java.util.List;
 /**
  * An open file with positional reads and writes.
  *
- * <p>Thread-safe. An interrupt of the calling thread neither ends the operation nor closes the file.
+ * <p>Thread-safe. An interrupt of the calling thread neither aborts the operation nor closes the file.
  */
 public interface DiskFile extends Closeable {
-    int COPIED_AT_ONCE = 64 * 1024;
+    int COPY_BUFFER_BYTES = 64 * 1024;
 
     long size() throws IOException;
 
@@ -26,22 +26,22 @@ public interface DiskFile extends Closeable {
     int read(ByteBuffer target, long position) throws IOException;
 
     /**
-     * Lets {@link #transferTo} do without a copy. Only while the file has the name by which it was opened. Does nothing the
-     * second time.
+     * Enables zero copy for {@link #transferTo}. Call it while the file still has the name by which it was opened.
+     * Idempotent.
      */
     default void prepareTransfer() throws IOException {}
 
-    /** Has the system read bytes from the disk unless it keeps them in memory, so that {@link #transferTo} need not wait. */
+    /** Loads bytes into the page cache, so that {@link #transferTo} does not wait for the disk. */
     default void prefetch(long position, long count) throws IOException {}
 
     /**
-     * Sends bytes that are in the file.
+     * Sends a range of the file, which must exist.
      *
-     * @param target takes as much as it can without blocking
-     * @return how many bytes it took
+     * @param target a non-blocking channel
+     * @return the number of bytes sent
      */
     default long transferTo(WritableByteChannel target, long position, long count) throws IOException {
-        ByteBuffer copy = ByteBuffer.allocate((int) Math.min(count, COPIED_AT_ONCE));
+        ByteBuffer copy = ByteBuffer.allocate((int) Math.min(count, COPY_BUFFER_BYTES));
         if (read(copy, position) < copy.capacity()) {
             throw new EOFException("the file ends before byte " + (position + copy.capacity()));
         }

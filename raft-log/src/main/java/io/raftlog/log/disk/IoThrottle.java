@@ -1,8 +1,8 @@
 package io.raftlog.log.disk;
 
-/** Asked before background I/O, so that it does not delay requests. */
+/** Paces background I/O, so that it does not delay requests. */
 @FunctionalInterface
 public interface IoThrottle {
-    /** Returns when this many bytes may be read or written; false: stop. */
+    /** Blocks until this many bytes may be read or written. Returns false if the caller must stop. */
     boolean acquire(long bytes);
 }

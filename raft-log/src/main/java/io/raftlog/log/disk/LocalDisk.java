@@ -18,15 +18,15 @@ import java.util.function.LongConsumer;
  * <p>Thread-safe.
  */
 public final class LocalDisk implements Disk {
-    private final LongConsumer forced;
+    private final LongConsumer onForce;
 
     public LocalDisk() {
         this(nanos -> {});
     }
 
-    /** @param forced told how long each {@link DiskFile#force} took, in nanoseconds, by the thread that called it */
-    public LocalDisk(LongConsumer forced) {
-        this.forced = forced;
+    /** @param onForce receives the duration of each {@link DiskFile#force} in nanoseconds, on the forcing thread */
+    public LocalDisk(LongConsumer onForce) {
+        this.onForce = onForce;
     }
 
     @Override
@@ -39,7 +39,7 @@ public final class LocalDisk implements Disk {
             createDirectories(parent);
             Files.createDirectories(directory);
         }
-        // Existing directories too: the process that created one may have been killed before its own sync.
+        // Also for an existing directory: the process that created it may have been killed before the sync.
         syncDirectory(parent);
     }
 
@@ -56,12 +56,12 @@ public final class LocalDisk implements Disk {
 
     @Override
     public DiskFile create(Path file) throws IOException {
-        return new LocalFile(file, forced, StandardOpenOption.CREATE_NEW);
+        return new LocalFile(file, onForce, StandardOpenOption.CREATE_NEW);
     }
 
     @Override
     public DiskFile open(Path file) throws IOException {
-        return new LocalFile(file, forced);
+        return new LocalFile(file, onForce);
     }
 
     @Override

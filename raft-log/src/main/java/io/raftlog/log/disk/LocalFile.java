@@ -33,21 +33,21 @@ import org.jspecify.annotations.Nullable;
  */
 final class LocalFile implements DiskFile {
     private static final ExecutorService CALLER = new CallingThread();
-    private static final Path NOWHERE = Path.of("/dev/null");
+    private static final Path DEV_NULL = Path.of("/dev/null");
 
     private final Path path;
-    private final LongConsumer forced;
+    private final LongConsumer onForce;
     private final AsynchronousFileChannel channel;
     /** Only a {@code FileChannel} can send without a copy. If an interrupt closes it, bytes are copied from then on. */
-    private volatile @Nullable FileChannel sending;
+    private volatile @Nullable FileChannel transferChannel;
 
-    /** @param forced as in {@link LocalDisk} */
-    LocalFile(Path path, LongConsumer forced, OpenOption... further) throws IOException {
-        Set<OpenOption> options = new HashSet<>(List.of(further));
+    /** @param onForce as in {@link LocalDisk} */
+    LocalFile(Path path, LongConsumer onForce, OpenOption... extraOptions) throws IOException {
+        Set<OpenOption> options = new HashSet<>(List.of(extraOptions));
         options.add(StandardOpenOption.READ);
         options.add(StandardOpenOption.WRITE);
         this.path = path;
-        this.forced = forced;
+        this.onForce = onForce;
         this.channel = AsynchronousFileChannel.open(path, options, CALLER);
     }
 
@@ -58,7 +58,7 @@ final class LocalFile implements DiskFile {
 
     @Override
     public void write(List<ByteBuffer> buffers, long position) throws IOException {
-        ByteBuffer staging = StagingBuffers.take();
+        ByteBuffer staging = StagingBuffers.acquire();
         try {
             long at = position;
             for (ByteBuffer buffer : buffers) {
@@ -75,7 +75,7 @@ final class LocalFile implements DiskFile {
             }
             writeOut(staging, at);
         } finally {
-            StagingBuffers.giveBack(staging);
+            StagingBuffers.release(staging);
         }
     }
 
@@ -91,14 +91,14 @@ final class LocalFile implements DiskFile {
 
     @Override
     public void prepareTransfer() throws IOException {
-        if (sending == null) {
-            sending = FileChannel.open(path, StandardOpenOption.READ);
+        if (transferChannel == null) {
+            transferChannel = FileChannel.open(path, StandardOpenOption.READ);
         }
     }
 
     @Override
     public long transferTo(WritableByteChannel target, long position, long count) throws IOException {
-        FileChannel open = sending;
+        FileChannel open = transferChannel;
         if (open == null || !open.isOpen()) {
             return DiskFile.super.transferTo(target, position, count);
         }
@@ -109,24 +109,24 @@ final class LocalFile implements DiskFile {
         return sent;
     }
 
-    /** Sends them nowhere, which copies nothing. */
+    /** Transfers the bytes to /dev/null, which fills the page cache without copying. */
     @Override
     public void prefetch(long position, long count) throws IOException {
-        FileChannel open = sending;
+        FileChannel open = transferChannel;
         if (open == null || !open.isOpen()) {
             return;
         }
-        try (FileChannel nowhere = FileChannel.open(NOWHERE, StandardOpenOption.WRITE)) {
+        try (FileChannel devNull = FileChannel.open(DEV_NULL, StandardOpenOption.WRITE)) {
             long done = 0;
             for (long sent = 1; sent > 0 && done < count; done += sent) {
-                sent = open.transferTo(position + done, count - done, nowhere);
+                sent = open.transferTo(position + done, count - done, devNull);
             }
         }
     }
 
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
-        ByteBuffer staging = StagingBuffers.take();
+        ByteBuffer staging = StagingBuffers.acquire();
         try {
             int total = 0;
             while (target.hasRemaining()) {
@@ -140,15 +140,15 @@ final class LocalFile implements DiskFile {
             }
             return total;
         } finally {
-            StagingBuffers.giveBack(staging);
+            StagingBuffers.release(staging);
         }
     }
 
     @Override
     public void force() throws IOException {
-        long begun = System.nanoTime();
+        long start = System.nanoTime();
         channel.force(false);
-        forced.accept(System.nanoTime() - begun);
+        onForce.accept(System.nanoTime() - start);
     }
 
     @Override
@@ -158,7 +158,7 @@ final class LocalFile implements DiskFile {
 
     @Override
     public void close() throws IOException {
-        try (FileChannel open = sending) {
+        try (FileChannel open = transferChannel) {
             channel.close();
         }
     }

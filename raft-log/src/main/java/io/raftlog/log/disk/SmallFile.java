@@ -14,13 +14,13 @@ public final class SmallFile {
     /**
      * The content of a file.
      *
-     * @throws CorruptLogException if it is longer than {@code most} bytes
+     * @throws CorruptLogException if it is longer than {@code maxBytes} bytes
      */
-    public static byte[] read(Path file, int most) throws IOException {
+    public static byte[] read(Path file, int maxBytes) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
-            byte[] bytes = in.readNBytes(most + 1);
-            if (bytes.length > most) {
-                throw new CorruptLogException(file, most, "goes on, where such a file has ended");
+            byte[] bytes = in.readNBytes(maxBytes + 1);
+            if (bytes.length > maxBytes) {
+                throw new CorruptLogException(file, maxBytes, "is longer than its format allows");
             }
             return bytes;
         }

@@ -10,19 +10,19 @@ import java.util.concurrent.ArrayBlockingQueue;
  */
 final class StagingBuffers {
     private static final int BUFFER_BYTES = 256 * 1024;
-    private static final int KEPT = 16;
+    private static final int MAX_IDLE = 16;
 
-    private static final ArrayBlockingQueue<ByteBuffer> IDLE = new ArrayBlockingQueue<>(KEPT);
+    private static final ArrayBlockingQueue<ByteBuffer> IDLE = new ArrayBlockingQueue<>(MAX_IDLE);
 
     private StagingBuffers() {}
 
     /** An empty buffer; a new one if all are in use. */
-    static ByteBuffer take() {
+    static ByteBuffer acquire() {
         ByteBuffer idle = IDLE.poll();
         return idle == null ? ByteBuffer.allocateDirect(BUFFER_BYTES) : idle.clear();
     }
 
-    static void giveBack(ByteBuffer buffer) {
+    static void release(ByteBuffer buffer) {
         // If the pool is full, the buffer is left to the garbage collector.
         IDLE.offer(buffer);
     }

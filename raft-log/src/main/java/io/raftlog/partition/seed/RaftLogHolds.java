@@ -7,30 +7,30 @@ import java.util.function.LongSupplier;
 
 /**
  * Keeps entries of a Raft log from being purged while another node downloads the state before them. Without them it
- * could not continue from the Raft log afterwards, and would need another seed, again and again. A hold expires some
- * time after its last use: the other node needs time to start following, but may also be dead.
+ * could not continue from the Raft log afterwards, and would need another seed, indefinitely. A hold expires some time
+ * after its last use: the other node needs time to start following, but may also be dead.
  *
  * <p>Thread-safe.
  */
 public final class RaftLogHolds {
-    private static final Duration LASTS = Duration.ofMinutes(1);
+    private static final Duration EXPIRY = Duration.ofMinutes(1);
 
     private final LongSupplier nanoTime;
     private final Set<Hold> holds = ConcurrentHashMap.newKeySet();
 
-    /** Held for one seed. */
+    /** The hold of one seed. */
     public final class Hold implements AutoCloseable {
         private final long index;
-        private volatile long touched;
+        private volatile long lastUsedNanos;
 
         private Hold(long index) {
             this.index = index;
-            this.touched = nanoTime.getAsLong();
+            this.lastUsedNanos = nanoTime.getAsLong();
         }
 
         /** Restarts the time until the hold expires. */
         void touch() {
-            touched = nanoTime.getAsLong();
+            lastUsedNanos = nanoTime.getAsLong();
         }
 
         /** The seed is sent. The hold stays a little longer, until the receiver gets entries from the leader. */
@@ -55,7 +55,7 @@ public final class RaftLogHolds {
     /** The last entry that may be purged, inclusive, if {@code index} is the limit without any holds. */
     public long purgeable(long index) {
         long now = nanoTime.getAsLong();
-        holds.removeIf(hold -> now - hold.touched > LASTS.toNanos());
+        holds.removeIf(hold -> now - hold.lastUsedNanos > EXPIRY.toNanos());
         return holds.stream().mapToLong(hold -> hold.index).reduce(index, Math::min);
     }
 }

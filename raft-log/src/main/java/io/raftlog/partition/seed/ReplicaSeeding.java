@@ -18,14 +18,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Downloads the files of another replica to a separate directory while this replica goes on, and installs them on
+ * Downloads the files of another replica to a separate directory while this replica keeps running, and installs them on
  * request.
  *
  * <p>Thread-safe.
  */
 public final class ReplicaSeeding implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaSeeding.class);
-    private static final Duration ENDS_WITHIN = Duration.ofSeconds(10);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
     private final UUID groupId;
     private final SeedSource source;
@@ -57,7 +57,7 @@ public final class ReplicaSeeding implements Closeable {
     }
 
     /**
-     * Asks for a seed and returns its last entry once it is complete. Call it repeatedly as long as the replica needs
+     * Requests a seed and returns its last entry once it is complete. Call it repeatedly as long as the replica needs
      * one: the download starts and retries in the background, and is abandoned when the calls stop.
      *
      * @param nodeIds nodes to download from, at least one. After a failure the next one is tried, because a node's
@@ -70,7 +70,7 @@ public final class ReplicaSeeding implements Closeable {
         if (closed) {
             return Optional.empty();
         }
-        switch (state.asked(System.nanoTime(), atLeastIndex)) {
+        switch (state.onRequest(System.nanoTime(), atLeastIndex)) {
             case INSTALL -> {
                 return state.complete();
             }
@@ -175,9 +175,9 @@ public final class ReplicaSeeding implements Closeable {
     }
 
     private synchronized void awaitEnd() {
-        long deadline = System.nanoTime() + ENDS_WITHIN.toNanos();
+        long deadline = System.nanoTime() + CLOSE_TIMEOUT.toNanos();
         try {
-            for (long left = ENDS_WITHIN.toMillis(); active && left > 0; ) {
+            for (long left = CLOSE_TIMEOUT.toMillis(); active && left > 0; ) {
                 wait(left);
                 left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
             }
@@ -185,7 +185,7 @@ public final class ReplicaSeeding implements Closeable {
             Thread.currentThread().interrupt();
         }
         if (active) {
-            LOG.warn("seeding group {} did not stop within {} s", groupId, ENDS_WITHIN.toSeconds());
+            LOG.warn("seeding group {} did not stop within {} s", groupId, CLOSE_TIMEOUT.toSeconds());
         }
     }
 }

@@ -8,7 +8,7 @@ import java.util.function.BooleanSupplier;
 @FunctionalInterface
 public interface SeedCheck {
     /**
-     * @param wanted asked repeatedly; the check ends once it is false
+     * @param wanted polled; the check stops when it returns false
      * @throws SeedUnavailableException if the check was stopped; the files may be fine
      * @throws IOException if the files cannot be opened as a replica, are damaged, or do not match the manifest
      */

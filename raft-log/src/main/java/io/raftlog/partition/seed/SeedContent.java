@@ -8,5 +8,5 @@ interface SeedContent {
     SeedManifest manifest();
 
     /** Reads from the file at this index of the manifest until {@code target} is full. */
-    void read(int place, ByteBuffer target, long position) throws IOException;
+    void read(int index, ByteBuffer target, long position) throws IOException;
 }

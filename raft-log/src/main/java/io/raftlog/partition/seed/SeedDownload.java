@@ -41,7 +41,7 @@ final class SeedDownload {
      * Downloads the whole seed.
      *
      * @param atLeastIndex a seed that ends before this entry is rejected
-     * @param wanted asked between chunks and batches; the attempt ends once it is false
+     * @param wanted polled between chunks and batches; the attempt stops when it returns false
      */
     EntryPosition run(SeedSource.Session session, long atLeastIndex, BooleanSupplier wanted) throws IOException {
         SeedManifest manifest = session.manifest();

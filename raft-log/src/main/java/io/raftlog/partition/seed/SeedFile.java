@@ -13,12 +13,12 @@ public record SeedFile(String name, long sizeBytes) {
     public static final String CHECKPOINT = "checkpoint";
 
     private static final Pattern LOG = Pattern.compile("[0-9]{20}\\.log");
-    /** Of a segment, and also of the checkpoint, which grows with the partition's producers. */
+    /** The limit for a segment, and also for the checkpoint, which grows with the number of producers. */
     private static final long MAX_BYTES = Integer.MAX_VALUE;
 
     public SeedFile {
         if (!name.equals(CHECKPOINT) && !LOG.matcher(name).matches()) {
-            throw new IllegalArgumentException("\"" + name + "\" is no file of a replica");
+            throw new IllegalArgumentException("\"" + name + "\" is not a file of a replica");
         }
         if (sizeBytes < 0 || sizeBytes > MAX_BYTES) {
             throw new IllegalArgumentException(

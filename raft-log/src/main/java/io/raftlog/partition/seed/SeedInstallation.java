@@ -71,7 +71,7 @@ public final class SeedInstallation {
             disk.rename(replica, replaced());
             disk.syncDirectory(parent());
         }
-        putInPlace();
+        moveIntoPlace();
     }
 
     /** Completes an installation that a crash interrupted. Must be called before the replica's files are read. */
@@ -82,14 +82,14 @@ public final class SeedInstallation {
         if (Files.isDirectory(replica)) {
             discard(replaced());
         } else if (completed().isPresent()) {
-            putInPlace();
+            moveIntoPlace();
         } else {
             throw new IOException(replica + " is missing, and neither is " + incoming()
                     + " complete; its old files are in " + replaced());
         }
     }
 
-    private void putInPlace() throws IOException {
+    private void moveIntoPlace() throws IOException {
         disk.rename(incoming(), replica);
         disk.syncDirectory(parent());
         discard(replaced());

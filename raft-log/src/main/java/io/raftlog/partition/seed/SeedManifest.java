@@ -30,7 +30,7 @@ public record SeedManifest(EntryPosition position, long endOffset, List<SeedFile
             // Names have equal length, so their order is the order of the offsets. This also excludes duplicates.
             if (files.get(i).isCheckpoint()
                     || (i > 1 && files.get(i).name().compareTo(files.get(i - 1).name()) <= 0)) {
-                throw new IllegalArgumentException(files.get(i) + " stands after " + files.get(i - 1));
+                throw new IllegalArgumentException(files.get(i) + " is listed after " + files.get(i - 1));
             }
         }
     }

@@ -41,12 +41,12 @@ public final class SeedOffer implements SeedContent, Closeable {
     }
 
     @Override
-    public void read(int place, ByteBuffer target, long position) throws IOException {
+    public void read(int index, ByteBuffer target, long position) throws IOException {
         hold.touch();
-        if (place == 0) {
+        if (index == 0) {
             target.put(checkpoint, (int) position, target.remaining());
         } else {
-            log.read(place - 1, target, position);
+            log.read(index - 1, target, position);
         }
     }
 

@@ -16,7 +16,7 @@ public final class SeedReader {
 
     private final SeedContent content;
     private final int chunkBytes;
-    private int place = -1;
+    private int index = -1;
     private long position;
     private boolean atEnd = true;
     private CRC32C crc = new CRC32C();
@@ -36,7 +36,7 @@ public final class SeedReader {
      * @throws SeedRejectedException if there is no such file, or it is shorter
      */
     public void begin(String name, long heldBytes, int heldCrc) throws IOException {
-        place = placeOf(name);
+        index = indexOf(name);
         atEnd = false;
         if (heldBytes < 0 || heldBytes > size()) {
             throw new SeedRejectedException(heldBytes + " bytes of " + name + " are held, it has " + size());
@@ -70,7 +70,7 @@ public final class SeedReader {
         return atEnd;
     }
 
-    private int placeOf(String name) throws SeedRejectedException {
+    private int indexOf(String name) throws SeedRejectedException {
         List<SeedFile> files = content.manifest().files();
         for (int i = 0; i < files.size(); i++) {
             if (files.get(i).name().equals(name)) {
@@ -81,12 +81,12 @@ public final class SeedReader {
     }
 
     private long size() {
-        return content.manifest().files().get(place).sizeBytes();
+        return content.manifest().files().get(index).sizeBytes();
     }
 
     private ByteBuffer readUpTo(long end) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(chunkBytes, end - position));
-        content.read(place, bytes, position);
+        content.read(index, bytes, position);
         bytes.flip();
         crc.update(bytes.duplicate());
         position += bytes.remaining();

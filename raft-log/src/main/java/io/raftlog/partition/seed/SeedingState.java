@@ -5,8 +5,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one replica's seeding: decides what to do each time the seed is asked for. The caller asks repeatedly,
- * and the leader and the required entry may differ each time. Pure: the time is an argument.
+ * The state of one replica's seeding, which decides what to do on each request for the seed. Requests are repeated, and
+ * the leader and the required entry may differ each time. Pure: the time is an argument.
  *
  * <p>Confined to its owner.
  */
@@ -17,15 +17,15 @@ final class SeedingState {
      */
     static final long ABANDONED_AFTER_NANOS = 30_000_000_000L;
 
-    private static final long FIRST_PAUSE_NANOS = 500_000_000L;
-    private static final long LONGEST_PAUSE_NANOS = 10_000_000_000L;
+    private static final long INITIAL_BACKOFF_NANOS = 500_000_000L;
+    private static final long MAX_BACKOFF_NANOS = 10_000_000_000L;
 
     private boolean running;
     private @Nullable EntryPosition complete;
-    private long askedAt;
-    private long pausedUntil;
-    private long pause = FIRST_PAUSE_NANOS;
-    private boolean paused;
+    private long lastRequestNanos;
+    private long retryAtNanos;
+    private long backoffNanos = INITIAL_BACKOFF_NANOS;
+    private boolean backingOff;
 
     /** What to do now. */
     enum Step {
@@ -38,15 +38,15 @@ final class SeedingState {
     }
 
     /** @param atLeastIndex the seed must include the Raft entries up to this one */
-    Step asked(long now, long atLeastIndex) {
-        askedAt = now;
+    Step onRequest(long now, long atLeastIndex) {
+        lastRequestNanos = now;
         if (running) {
             return Step.WAIT;
         }
         if (complete != null && complete.index() >= atLeastIndex) {
             return Step.INSTALL;
         }
-        if (paused && now - pausedUntil < 0) {
+        if (backingOff && now - retryAtNanos < 0) {
             return Step.WAIT;
         }
         complete = null;
@@ -57,16 +57,16 @@ final class SeedingState {
     void completed(EntryPosition position) {
         running = false;
         complete = position;
-        paused = false;
-        pause = FIRST_PAUSE_NANOS;
+        backingOff = false;
+        backoffNanos = INITIAL_BACKOFF_NANOS;
     }
 
-    /** Delays the next attempt, for longer with each failure. */
+    /** Delays the next attempt with exponential backoff. */
     void failed(long now) {
         running = false;
-        paused = true;
-        pausedUntil = now + pause;
-        pause = Math.min(2 * pause, LONGEST_PAUSE_NANOS);
+        backingOff = true;
+        retryAtNanos = now + backoffNanos;
+        backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
     }
 
     void installed() {
@@ -77,8 +77,8 @@ final class SeedingState {
         return Optional.ofNullable(complete);
     }
 
-    /** Whether the seed is still asked for. */
+    /** Whether the seed was requested recently. */
     boolean wanted(long now) {
-        return now - askedAt < ABANDONED_AFTER_NANOS;
+        return now - lastRequestNanos < ABANDONED_AFTER_NANOS;
     }
 }

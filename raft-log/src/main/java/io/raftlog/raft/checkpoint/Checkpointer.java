@@ -19,10 +19,10 @@ import java.util.function.LongConsumer;
  * <p>Thread-safe.
  */
 public final class Checkpointer implements AutoCloseable {
-    private static final long LOOK_INTERVAL_MS = 200;
+    private static final long CHECK_INTERVAL_MS = 200;
 
     private final RaftLogPolicy policy;
-    private final Set<LongConsumer> looks = ConcurrentHashMap.newKeySet();
+    private final Set<LongConsumer> checks = ConcurrentHashMap.newKeySet();
     private final ScheduledExecutorService thread =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-checkpoints"));
 
@@ -31,7 +31,7 @@ public final class Checkpointer implements AutoCloseable {
     }
 
     public void start() {
-        thread.scheduleWithFixedDelay(this::lookAtAll, LOOK_INTERVAL_MS, LOOK_INTERVAL_MS, TimeUnit.MILLISECONDS);
+        thread.scheduleWithFixedDelay(this::runChecks, CHECK_INTERVAL_MS, CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
 
     public RaftLogPolicy policy() {
@@ -44,28 +44,29 @@ public final class Checkpointer implements AutoCloseable {
 
     /**
      * A start time for a group's checkpoint interval. It differs between groups, so that groups opened together do not
-     * fall due together.
+     * take their checkpoints together.
      */
     public long staggered(RatisGroup group) {
         long interval = policy.checkpointInterval().toNanos();
         return System.nanoTime() - (long) (interval * (Math.floorMod(group.id().hashCode(), 997) / 997.0));
     }
 
-    /** @param look called several times a second with {@link System#nanoTime}; must not throw */
-    public void add(LongConsumer look) {
-        looks.add(look);
+    /** @param check called several times a second with {@link System#nanoTime}; must not throw */
+    public void add(LongConsumer check) {
+        checks.add(check);
     }
 
-    public void remove(LongConsumer look) {
-        looks.remove(look);
+    public void remove(LongConsumer check) {
+        checks.remove(check);
     }
 
-    public void lookAtAll() {
-        looks.forEach(look -> look.accept(System.nanoTime()));
+    public void runChecks() {
+        checks.forEach(check -> check.accept(System.nanoTime()));
     }
 
     /**
-     * Starts nothing more. Does not interrupt the thread: Ratis closes a group if the calling thread is interrupted.
+     * Stops scheduling checks. Does not interrupt the thread, because Ratis closes a group if the calling thread is
+     * interrupted.
      */
     @Override
     public void close() {

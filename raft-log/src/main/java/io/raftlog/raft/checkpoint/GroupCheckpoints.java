@@ -16,17 +16,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes the checkpoints of one group on this node, and purges its Raft log. The order is always: make the checkpoint
- * durable, purge the Raft log up to it, make that durable, then tell the state machine, which may delete the entries'
+ * durable, purge the Raft log up to it, make that durable, then notify the state machine, which may delete the entries'
  * data.
  *
  * <p>If a checkpoint cannot be written, the previous one stays, and so does the Raft log after it.
  *
- * <p>Thread-safe; {@link #look} is called by one thread.
+ * <p>Thread-safe; {@link #check} is called by one thread.
  */
 public final class GroupCheckpoints {
     private static final Logger LOG = LoggerFactory.getLogger(GroupCheckpoints.class);
-    /** Most attempts per interval to purge entries that the state machine waits for. */
-    private static final int TRIES = 10;
+    /** Maximum number of purge attempts per interval while the state machine waits for a purge. */
+    private static final int MAX_PURGE_ATTEMPTS = 10;
 
     private final ReplicatedStateMachine machine;
     private final RatisGroup group;
@@ -34,14 +34,14 @@ public final class GroupCheckpoints {
     private final RaftLogPolicy policy;
     private final RaftLogPurge purge;
     /** Size of the commands applied since the last checkpoint was started. */
-    private final AtomicLong gathered = new AtomicLong();
+    private final AtomicLong bytesSinceCheckpoint = new AtomicLong();
 
     private volatile TermIndex last = TermIndex.INITIAL_VALUE;
-    private long lookedNanos;
+    private long lastAttemptNanos;
     /** How long after the last checkpoint the next is taken if the state machine waits for a purge. */
     private long retryNanos;
 
-    private volatile boolean told;
+    private volatile boolean notified;
     /** Guarded by this. */
     private boolean closed;
 
@@ -55,7 +55,7 @@ public final class GroupCheckpoints {
 
     /**
      * Starts from the restored state. Throws if the Raft log begins after it: Ratis would wait for the missing entries
-     * for ever.
+     * forever.
      *
      * @param nowNanos start of the first interval
      */
@@ -72,16 +72,16 @@ public final class GroupCheckpoints {
                                     + ": those between are missing"));
         }
         last = restored;
-        lookedNanos = nowNanos;
+        lastAttemptNanos = nowNanos;
         return restored;
     }
 
     /** The state machine was replaced by a seed: restarts from its last entry. */
     public synchronized TermIndex seedInstalled() {
         EntryPosition position = machine.restored().orElseThrow();
-        gathered.set(0);
+        bytesSinceCheckpoint.set(0);
         last = TermIndex.valueOf(position.term(), position.index());
-        told = false;
+        notified = false;
         return last;
     }
 
@@ -92,41 +92,43 @@ public final class GroupCheckpoints {
 
     /** Called by the apply thread after each command. */
     public void applied(int commandBytes) {
-        gathered.addAndGet(commandBytes);
+        bytesSinceCheckpoint.addAndGet(commandBytes);
     }
 
     /** Takes a checkpoint and purges the Raft log, if due. */
-    public void look(long nowNanos) {
+    public void check(long nowNanos) {
         if (!group.isRunning()) {
             return;
         }
         try {
-            if (!told) {
-                purge.tell();
-                told = true;
+            if (!notified) {
+                purge.notifyStateMachine();
+                notified = true;
             }
-            if (gathered.get() >= policy.segmentBytes() || nowNanos - lookedNanos >= pauseNanos()) {
-                lookedNanos = nowNanos;
+            if (bytesSinceCheckpoint.get() >= policy.segmentBytes() || nowNanos - lastAttemptNanos >= delayNanos()) {
+                lastAttemptNanos = nowNanos;
                 take();
-                boolean purged = purge.behind(last.getIndex(), nowNanos);
-                retryNanos = purged || !machine.awaitsPurge() ? 0 : 2 * pauseNanos();
+                boolean purged = purge.purgeUpTo(last.getIndex(), nowNanos);
+                retryNanos = purged || !machine.awaitsPurge() ? 0 : 2 * delayNanos();
             }
         } catch (IOException | UncheckedIOException e) {
             LOG.warn("no new checkpoint of group {}; the last one ends with entry {}", group.id(), last, e);
         }
     }
 
-    /** Grows while nothing can be purged: a member that is down then causes hardly more checkpoints than usual. */
-    private long pauseNanos() {
+    /** Backs off while nothing can be purged, so that a dead member causes few extra checkpoints. */
+    private long delayNanos() {
         long interval = policy.checkpointInterval().toNanos();
-        return machine.awaitsPurge() ? Math.min(interval, Math.max(retryNanos, interval / TRIES)) : interval;
+        return machine.awaitsPurge()
+                ? Math.min(interval, Math.max(retryNanos, interval / MAX_PURGE_ATTEMPTS))
+                : interval;
     }
 
     private synchronized void take() throws IOException {
         if (closed) {
             return;
         }
-        gathered.set(0);
+        bytesSinceCheckpoint.set(0);
         Optional<Checkpoint> checkpoint = machine.checkpoint();
         if (checkpoint.isPresent() && checkpoint.get().applied().index() > last.getIndex()) {
             checkpoint.get().write();

@@ -19,23 +19,23 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
- * Purges the Raft log of one group up to its checkpoints. Once that is durable it tells the state machine, which may
+ * Purges the Raft log of one group up to its checkpoints. Once that is durable it notifies the state machine, which may
  * then delete the entries' data.
  *
  * <p>Confined to the thread that takes checkpoints.
  */
 final class RaftLogPurge {
-    private static final Duration PURGED_WITHIN = Duration.ofSeconds(10);
+    private static final Duration PURGE_TIMEOUT = Duration.ofSeconds(10);
     private static final long NONE = RaftLog.INVALID_LOG_INDEX;
 
     private final ReplicatedStateMachine machine;
     private final RatisGroup group;
     private final RaftLogFiles files;
     private final RaftLogPolicy policy;
-    /** Last closed entry whose data was due for deletion at {@link #unwantedNanos}. */
-    private long unwantedThrough = NONE;
+    /** Last closed entry whose data was due for deletion at {@link #obsoleteSinceNanos}. */
+    private long obsoleteThrough = NONE;
 
-    private long unwantedNanos;
+    private long obsoleteSinceNanos;
 
     RaftLogPurge(ReplicatedStateMachine machine, RatisGroup group, RaftLogFiles files, RaftLogPolicy policy) {
         this.machine = machine;
@@ -50,7 +50,7 @@ final class RaftLogPurge {
      * @param checkpoint last entry included in a durable checkpoint
      * @return whether anything was purged
      */
-    boolean behind(long checkpoint, long nowNanos) throws IOException {
+    boolean purgeUpTo(long checkpoint, long nowNanos) throws IOException {
         RaftServer.Division division = group.division();
         RaftLog log = division.getRaftLog();
         List<PurgePlan.Segment> closed = files.closed();
@@ -58,7 +58,7 @@ final class RaftLogPurge {
         // The last entry always stays: without any, the log would have no last term to compare in elections.
         long neededFrom = Math.min(
                 log.getNextIndex() - 1,
-                Math.max(knownToAll(division), abandonedThrough(closed, purgeable, log, nowNanos) + 1));
+                Math.max(minCommitIndex(division), abandonedThrough(closed, purgeable, log, nowNanos) + 1));
         OptionalLong upTo = PurgePlan.upTo(closed, purgeable, neededFrom, policy.lagBytes());
         if (upTo.isEmpty()) {
             return false;
@@ -66,30 +66,30 @@ final class RaftLogPurge {
         // A purged entry may name the group's members. Ratis keeps them in a file, but does not sync its rename.
         files.sync();
         try {
-            log.purge(upTo.getAsLong()).get(PURGED_WITHIN.toMillis(), TimeUnit.MILLISECONDS);
+            log.purge(upTo.getAsLong()).get(PURGE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
             throw new IOException("the Raft log was not purged up to entry " + upTo.getAsLong(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
         }
-        tell();
+        notifyStateMachine();
         return true;
     }
 
-    /** Tells the state machine which entries are left, once all purges so far are durable. */
-    void tell() throws IOException {
+    /** Makes all purges so far durable, then passes the remaining entries to the state machine. */
+    void notifyStateMachine() throws IOException {
         files.sync();
         machine.purged(new RaftLogCommands(group.division().getRaftLog()));
     }
 
     /** The last entry that every member is known to have. It is still needed: the next append is checked against it. */
-    private static long knownToAll(RaftServer.Division division) {
+    private static long minCommitIndex(RaftServer.Division division) {
         Map<RaftPeerId, Long> committed = new HashMap<>();
         for (CommitInfoProto member : division.getCommitInfos()) {
             committed.put(RaftPeerId.valueOf(member.getServer().getId()), member.getCommitIndex());
         }
-        // A member that has not answered since the start may need everything.
+        // A member that has not responded since the start may need every entry.
         return division.getGroup().getPeers().stream()
                 .map(RaftPeer::getId)
                 .mapToLong(member -> committed.getOrDefault(member, RaftLog.INVALID_LOG_INDEX))
@@ -102,27 +102,27 @@ final class RaftLogPurge {
      * interval. During that interval slow members still get it.
      */
     private long abandonedThrough(List<PurgePlan.Segment> closed, long purgeable, RaftLog log, long nowNanos) {
-        long unwanted = machine.awaitsPurge() ? unwantedThrough(closed, purgeable, log) : NONE;
-        if (unwantedThrough == NONE || unwanted == NONE) {
-            unwantedThrough = unwanted;
-            unwantedNanos = nowNanos;
+        long obsolete = machine.awaitsPurge() ? obsoleteThrough(closed, purgeable, log) : NONE;
+        if (obsoleteThrough == NONE || obsolete == NONE) {
+            obsoleteThrough = obsolete;
+            obsoleteSinceNanos = nowNanos;
         }
-        if (nowNanos - unwantedNanos < policy.checkpointInterval().toNanos()) {
+        if (nowNanos - obsoleteSinceNanos < policy.checkpointInterval().toNanos()) {
             return NONE;
         }
-        long abandoned = unwantedThrough;
-        unwantedThrough = NONE;
+        long abandoned = obsoleteThrough;
+        obsoleteThrough = NONE;
         return abandoned;
     }
 
-    private long unwantedThrough(List<PurgePlan.Segment> closed, long purgeable, RaftLog log) {
-        long unwanted = NONE;
+    private long obsoleteThrough(List<PurgePlan.Segment> closed, long purgeable, RaftLog log) {
+        long obsolete = NONE;
         for (PurgePlan.Segment segment : closed) {
-            if (segment.last() > purgeable || !machine.isUnwantedBefore(new RaftLogCommands(log, segment.last() + 1))) {
+            if (segment.last() > purgeable || !machine.isObsoleteBefore(new RaftLogCommands(log, segment.last() + 1))) {
                 break;
             }
-            unwanted = segment.last();
+            obsolete = segment.last();
         }
-        return unwanted;
+        return obsolete;
     }
 }

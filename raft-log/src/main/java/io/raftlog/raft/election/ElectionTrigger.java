@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
  */
 public record ElectionTrigger(RaftServer server) {
     private static final Logger LOG = LoggerFactory.getLogger(ElectionTrigger.class);
-    private static final RatisCandidate CANDIDATE = RatisCandidate.ofThisRatis();
-    private static final ElectionTimers TIMERS = ElectionTimers.ofThisRatis();
+    private static final RatisCandidate CANDIDATE = RatisCandidate.create();
+    private static final ElectionTimers TIMERS = ElectionTimers.create();
 
     /** Empty if the group is not open here or its Raft log is empty. */
     public Optional<ReplicaPosition> position(UUID groupId) {
@@ -82,13 +82,13 @@ public record ElectionTrigger(RaftServer server) {
     /** Restarts the group's own election timer, so that it does not start an election meanwhile. */
     void postponeElection(UUID groupId) {
         try {
-            TIMERS.putOff(division(groupId));
+            TIMERS.postpone(division(groupId));
         } catch (IOException | IllegalStateException notOpen) {
             LOG.trace("group {} has just been removed", groupId, notOpen);
         }
     }
 
-    /** The same for all open groups without a leader. */
+    /** Postpones the election of every open group without a leader. */
     public void postponeElections() {
         for (GroupLeadership group : leadership()) {
             if (group.state() == GroupLeadership.State.LEADERLESS) {
@@ -97,7 +97,7 @@ public record ElectionTrigger(RaftServer server) {
         }
     }
 
-    /** All open groups. */
+    /** The leadership state of all open groups. */
     List<GroupLeadership> leadership() {
         List<GroupLeadership> leadership = new ArrayList<>();
         for (RaftGroupId id : server.getGroupIds()) {

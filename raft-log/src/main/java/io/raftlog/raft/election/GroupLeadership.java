@@ -7,8 +7,8 @@ import java.util.UUID;
  *
  * <p>Immutable.
  *
- * @param inRoleMs if there is no leader: how long ago this replica last changed its role, or was asked for its
- *     vote in a new term
+ * @param inRoleMs if there is no leader: how long ago this replica last changed its role, or received a vote request in
+ *     a new term
  */
 record GroupLeadership(UUID group, State state, long inRoleMs) {
     enum State {

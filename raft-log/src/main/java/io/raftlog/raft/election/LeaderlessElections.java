@@ -16,27 +16,27 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>After a start with few groups Ratis tries one quick election in each. If that fails, because of a split vote or a
  * voter that was not ready, Ratis waits for the full election timeout. That timeout exists to detect a dead leader, and
- * here there is none. So this class retries sooner, after random pauses that avoid split votes (Raft §5.2). They grow
- * with each attempt, since an election may be slow, or a majority may be down for long.
+ * here there is none. So this class retries sooner, with a randomized backoff that avoids split votes (Raft §5.2). It
+ * grows with each attempt, since an election may be slow, or a majority may be down for long.
  *
  * <p>After a start of all nodes, all groups have no leader. A thousand elections at once would all time out, and be
- * repeated for ever. So they take turns.
+ * repeated forever, so their concurrency is limited.
  *
  * <p>Pure: the caller passes all input. Confined to one thread.
  */
 public final class LeaderlessElections {
-    private static final long SHORTEST_PAUSE_MS = 200;
-    private static final long LONGEST_PAUSE_MS = 500;
-    /** So the longest pauses are 3 to 8 s. */
+    private static final long MIN_BACKOFF_MS = 200;
+    private static final long MAX_BACKOFF_MS = 500;
+    /** The largest backoff is thus 3 to 8 s. */
     private static final int MAX_DOUBLINGS = 4;
-    /** So many elections of a node at a time end before they time out, also if three nodes share two cores. */
-    public static final int AT_ONCE = 16;
-    /** An election that takes longer may have no majority, and must not keep others waiting. */
-    private static final long TURN_MS = 2_000;
-    /** By then Ratis has made its own first attempt. */
-    private static final long AFTER_START_MS = 500;
-    /** Lets the other members open the group. They wait at least 200 ms more before they start an election. */
-    static final long AFTER_MAKING_MS = 100;
+    /** This many concurrent elections per node finish before their timeout, even if three nodes share two cores. */
+    public static final int MAX_CONCURRENT_ELECTIONS = 16;
+    /** An election that takes longer may lack a majority, so it no longer counts towards the concurrency limit. */
+    private static final long SLOT_TIMEOUT_MS = 2_000;
+    /** The delay after a start. By then Ratis has made its own first attempt. */
+    private static final long START_DELAY_MS = 500;
+    /** The delay after a group is created, which lets the other members open it. They wait at least 200 ms longer. */
+    static final long CREATION_DELAY_MS = 100;
 
     /** How long the other members of a new group leave the election to its intended leader, which may be slow to open it. */
     static final long YIELD_MS = 5_000;
@@ -47,27 +47,27 @@ public final class LeaderlessElections {
 
     private static final class Attempts {
         private int tries;
-        private long pauseMs;
-        /** Decides among groups with as many tries. */
-        private double turn;
+        private long backoffMs;
+        /** Breaks ties between groups with the same number of attempts. */
+        private double tieBreaker;
         /** Whether this node was chosen as the first leader. */
-        private boolean firstHere;
+        private boolean intendedLeader;
         /** Whether another node was chosen as the first leader. */
         private boolean yields;
 
-        void succeeded(long nextPauseMs) {
+        void succeeded(long nextBackoffMs) {
             tries = 0;
-            pauseMs = nextPauseMs;
-            firstHere = false;
+            backoffMs = nextBackoffMs;
+            intendedLeader = false;
             yields = false;
         }
 
         /** Until a leader is known, an attempt counts as one that failed. */
-        void failed(long nextPauseMs, double nextTurn) {
+        void failed(long nextBackoffMs, double nextTieBreaker) {
             tries++;
-            pauseMs = nextPauseMs;
-            turn = nextTurn;
-            firstHere = false;
+            backoffMs = nextBackoffMs;
+            tieBreaker = nextTieBreaker;
+            intendedLeader = false;
             yields = false;
         }
     }
@@ -82,7 +82,7 @@ public final class LeaderlessElections {
      */
     record Decision(List<UUID> start, List<UUID> postpone) {}
 
-    /** The election of this group never waits for those of others. */
+    /** Exempts this group's elections from the concurrency limit. */
     void prefer(UUID group) {
         preferred = group;
     }
@@ -93,61 +93,61 @@ public final class LeaderlessElections {
      */
     void leadFirst(UUID group) {
         Attempts attempt = new Attempts();
-        attempt.pauseMs = AFTER_MAKING_MS;
-        attempt.firstHere = true;
+        attempt.backoffMs = CREATION_DELAY_MS;
+        attempt.intendedLeader = true;
         attempts.put(group, attempt);
     }
 
     /** Another node is the intended leader of a new group, and it runs. Call this once the group is open here. */
     void yieldFirst(UUID group) {
         Attempts attempt = firstAttempt();
-        attempt.pauseMs += YIELD_MS;
+        attempt.backoffMs += YIELD_MS;
         attempt.yields = true;
         attempts.put(group, attempt);
     }
 
-    /** Call it often, with all open groups. */
+    /** Decides which elections to start now. Called periodically with all open groups. */
     Decision decide(List<GroupLeadership> groups) {
         attempts.keySet().retainAll(groups.stream().map(GroupLeadership::group).collect(Collectors.toSet()));
         groups.stream()
                 .filter(group -> group.state() == GroupLeadership.State.LED)
-                .forEach(group -> attempts(group).succeeded(pauseAfter(0)));
+                .forEach(group -> attempts(group).succeeded(backoffAfter(0)));
         int leaderless = (int) groups.stream()
                 .filter(group -> group.state() != GroupLeadership.State.LED)
                 .count();
         long extraMs = ElectionTimeoutMargin.extraMs(leaderless);
         long running = groups.stream()
-                .filter(group -> group.state() == GroupLeadership.State.ELECTING && group.inRoleMs() < TURN_MS)
+                .filter(group -> group.state() == GroupLeadership.State.ELECTING && group.inRoleMs() < SLOT_TIMEOUT_MS)
                 .count();
 
         List<UUID> start = new ArrayList<>();
         List<UUID> postpone = new ArrayList<>();
-        for (GroupLeadership group : inTurn(groups)) {
+        for (GroupLeadership group : byPriority(groups)) {
             Attempts attempt = attempts(group);
-            boolean atOnce = waitsForNoOther(group);
-            boolean due = group.inRoleMs() >= attempt.pauseMs + (atOnce ? 0 : extraMs);
-            if (due && (atOnce || running + start.size() < AT_ONCE)) {
+            boolean exempt = isExempt(group);
+            boolean due = group.inRoleMs() >= attempt.backoffMs + (exempt ? 0 : extraMs);
+            if (due && (exempt || running + start.size() < MAX_CONCURRENT_ELECTIONS)) {
                 start.add(group.group());
-                attempt.failed(pauseAfter(attempt.tries + 1), random.nextDouble());
-            } else if (attempt.yields || leaderless > AT_ONCE) {
+                attempt.failed(backoffAfter(attempt.tries + 1), random.nextDouble());
+            } else if (attempt.yields || leaderless > MAX_CONCURRENT_ELECTIONS) {
                 postpone.add(group.group());
             }
         }
         return new Decision(start, postpone);
     }
 
-    /** Those with the fewest tries are next, so that groups without a majority keep no other waiting for long. */
-    private List<GroupLeadership> inTurn(List<GroupLeadership> groups) {
+    /** Orders groups by their number of attempts, so that groups without a majority do not starve the others. */
+    private List<GroupLeadership> byPriority(List<GroupLeadership> groups) {
         return groups.stream()
                 .filter(group -> group.state() == GroupLeadership.State.LEADERLESS)
-                .sorted(Comparator.comparing((GroupLeadership group) -> !waitsForNoOther(group))
+                .sorted(Comparator.comparing((GroupLeadership group) -> !isExempt(group))
                         .thenComparingInt(group -> attempts(group).tries)
-                        .thenComparingDouble(group -> attempts(group).turn))
+                        .thenComparingDouble(group -> attempts(group).tieBreaker))
                 .toList();
     }
 
-    private boolean waitsForNoOther(GroupLeadership group) {
-        return attempts(group).firstHere || group.group().equals(preferred);
+    private boolean isExempt(GroupLeadership group) {
+        return attempts(group).intendedLeader || group.group().equals(preferred);
     }
 
     private Attempts attempts(GroupLeadership group) {
@@ -156,12 +156,12 @@ public final class LeaderlessElections {
 
     private Attempts firstAttempt() {
         Attempts attempt = new Attempts();
-        attempt.pauseMs = AFTER_START_MS + pauseAfter(0);
-        attempt.turn = random.nextDouble();
+        attempt.backoffMs = START_DELAY_MS + backoffAfter(0);
+        attempt.tieBreaker = random.nextDouble();
         return attempt;
     }
 
-    private long pauseAfter(int tries) {
-        return random.nextLong(SHORTEST_PAUSE_MS, LONGEST_PAUSE_MS + 1) << Math.min(tries, MAX_DOUBLINGS);
+    private long backoffAfter(int tries) {
+        return random.nextLong(MIN_BACKOFF_MS, MAX_BACKOFF_MS + 1) << Math.min(tries, MAX_DOUBLINGS);
     }
 }

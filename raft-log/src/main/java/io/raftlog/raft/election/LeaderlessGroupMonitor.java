@@ -20,15 +20,15 @@ import org.slf4j.LoggerFactory;
  */
 public final class LeaderlessGroupMonitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderlessGroupMonitor.class);
-    private static final Duration PAUSE = Duration.ofMillis(25);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(25);
     /**
-     * Time between checks while all groups have a leader. Shorter than the first pause of {@link LeaderlessElections},
-     * so none is missed.
+     * The poll interval while all groups have a leader. It is shorter than the first backoff of
+     * {@link LeaderlessElections}.
      */
-    private static final Duration PAUSE_WHILE_LED = Duration.ofMillis(100);
+    private static final Duration IDLE_POLL_INTERVAL = Duration.ofMillis(100);
 
     private final ElectionTrigger elections;
-    private final ScheduledExecutorService looking =
+    private final ScheduledExecutorService executor =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-leaderless"));
     /** Used by the monitor's thread only. */
     private final LeaderlessElections schedule =
@@ -40,63 +40,65 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
 
     /** Call this once the existing groups are open. */
     public void start() {
-        lookAfter(PAUSE);
+        scheduleCheck(POLL_INTERVAL);
     }
 
     /** See {@link LeaderlessElections#leadFirst}. */
     public void leadFirst(UUID group) {
         try {
-            looking.execute(() -> schedule.leadFirst(group));
-            looking.schedule(this::look, LeaderlessElections.AFTER_MAKING_MS, TimeUnit.MILLISECONDS);
+            executor.execute(() -> schedule.leadFirst(group));
+            executor.schedule(this::check, LeaderlessElections.CREATION_DELAY_MS, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.trace("closed meanwhile", e);
+            LOG.trace("the monitor is closed", e);
         }
     }
 
     /** See {@link LeaderlessElections#yieldFirst}. */
     public void yieldFirst(UUID group) {
         try {
-            looking.execute(() -> schedule.yieldFirst(group));
+            executor.execute(() -> schedule.yieldFirst(group));
         } catch (RejectedExecutionException e) {
-            LOG.trace("closed meanwhile", e);
+            LOG.trace("the monitor is closed", e);
         }
     }
 
     /** See {@link LeaderlessElections#prefer}. */
     public void prefer(UUID group) {
         try {
-            looking.execute(() -> schedule.prefer(group));
+            executor.execute(() -> schedule.prefer(group));
         } catch (RejectedExecutionException e) {
-            LOG.trace("closed meanwhile", e);
+            LOG.trace("the monitor is closed", e);
         }
     }
 
-    private void lookAfter(Duration pause) {
+    private void scheduleCheck(Duration delay) {
         try {
-            looking.schedule(() -> lookAfter(look()), pause.toMillis(), TimeUnit.MILLISECONDS);
+            executor.schedule(() -> scheduleCheck(check()), delay.toMillis(), TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.trace("closed meanwhile", e);
+            LOG.trace("the monitor is closed", e);
         }
     }
 
     /** Returns the time until the next check. */
-    private Duration look() {
+    private Duration check() {
         try {
-            List<GroupLeadership> now = elections.leadership();
-            LeaderlessElections.Decision decision = schedule.decide(now);
+            List<GroupLeadership> groups = elections.leadership();
+            LeaderlessElections.Decision decision = schedule.decide(groups);
             decision.start().forEach(this::startElection);
             decision.postpone().forEach(elections::postponeElection);
-            return now.stream().allMatch(group -> group.state() == GroupLeadership.State.LED) ? PAUSE_WHILE_LED : PAUSE;
+            return groups.stream().allMatch(group -> group.state() == GroupLeadership.State.LED)
+                    ? IDLE_POLL_INTERVAL
+                    : POLL_INTERVAL;
         } catch (RuntimeException e) {
             LOG.warn("checking for groups without a leader failed; will retry", e);
-            return PAUSE;
+            return POLL_INTERVAL;
         }
     }
 
     private void startElection(UUID group) {
         try {
             if (elections.startElectionIfLeaderless(group)) {
-                LOG.info("starts an election in group {}, which has no leader", group);
+                LOG.info("starting an election in group {}, which has no leader", group);
             }
         } catch (IOException | IllegalStateException notOpen) {
             LOG.debug("group {} has just been closed", group, notOpen);
@@ -105,6 +107,6 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
 
     @Override
     public void close() {
-        looking.shutdownNow();
+        executor.shutdownNow();
     }
 }

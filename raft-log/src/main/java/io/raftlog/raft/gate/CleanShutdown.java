@@ -60,7 +60,7 @@ final class CleanShutdown {
     }
 
     /** Reads the file and deletes it, durably. Empty if the node was not stopped cleanly. */
-    Map<UUID, GroupState> take() throws IOException {
+    Map<UUID, GroupState> readAndDelete() throws IOException {
         var groups = new HashMap<UUID, GroupState>();
         try {
             ByteBuffer content = file.read().orElse(ByteBuffer.allocate(0));

@@ -40,7 +40,7 @@ public final class DurableMark implements AutoCloseable {
     private final Disk disk;
     private final Path path;
     /** Held while the file is forced, closed or replaced. If both locks are needed, this one is taken first. */
-    private final Object forcing = new Object();
+    private final Object forceLock = new Object();
     /** Changed only with both locks held. */
     private DiskFile file;
 
@@ -50,7 +50,7 @@ public final class DurableMark implements AutoCloseable {
 
     private long sequence;
     private boolean closed;
-    /** Sequence of the last slot that is known to be durable. Guarded by {@link #forcing}. */
+    /** Sequence of the last slot that is known to be durable. Guarded by {@link #forceLock}. */
     private long forcedThrough;
 
     private record Slot(long sequence, EntryPosition entry) {}
@@ -71,7 +71,7 @@ public final class DurableMark implements AutoCloseable {
         if (!Files.exists(path)) {
             return new DurableMarkContent.Absent();
         }
-        Slot newest = newest(path, ByteBuffer.wrap(beginning(path)));
+        Slot newest = newest(path, ByteBuffer.wrap(readSlots(path)));
         return newest.sequence() < 0
                 ? new DurableMarkContent.Unreadable(path + " is damaged")
                 : new DurableMarkContent.At(newest.entry());
@@ -84,7 +84,7 @@ public final class DurableMark implements AutoCloseable {
     static DurableMark open(Disk disk, Path directory) throws IOException {
         Path path = directory.resolve(FILE);
         boolean present = Files.exists(path);
-        Slot newest = present ? newest(path, ByteBuffer.wrap(beginning(path))) : new Slot(-1, EntryPosition.NONE);
+        Slot newest = present ? newest(path, ByteBuffer.wrap(readSlots(path))) : new Slot(-1, EntryPosition.NONE);
         var mark = new DurableMark(disk, path, present ? disk.open(path) : disk.create(path), newest);
         if (newest.sequence() < 0) {
             mark.writeSlot(EntryPosition.NONE);
@@ -95,7 +95,7 @@ public final class DurableMark implements AutoCloseable {
     }
 
     /** The two slots; bytes after them are ignored. */
-    private static byte[] beginning(Path path) throws IOException {
+    private static byte[] readSlots(Path path) throws IOException {
         try (InputStream in = Files.newInputStream(path)) {
             return in.readNBytes(2 * SLOT_SPACING);
         }
@@ -105,12 +105,12 @@ public final class DurableMark implements AutoCloseable {
         Slot newest = new Slot(-1, EntryPosition.NONE);
         for (int at = 0; at <= SLOT_SPACING && at + SLOT_BYTES <= bytes.limit(); at += SLOT_SPACING) {
             ByteBuffer slot = bytes.slice(at, SLOT_BYTES);
-            boolean sound = slot.slice(0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC))
+            boolean valid = slot.slice(0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC))
                     && SmallFile.crcOf(slot, CRC_AT) == slot.getInt(CRC_AT);
-            if (sound && slot.getInt(8) > VERSION) {
+            if (valid && slot.getInt(8) > VERSION) {
                 throw new NewerFormatException(path, slot.getInt(8), VERSION);
             }
-            if (sound && slot.getLong(12) > newest.sequence()) {
+            if (valid && slot.getLong(12) > newest.sequence()) {
                 newest = new Slot(slot.getLong(12), new EntryPosition(slot.getLong(20), slot.getLong(28)));
             }
         }
@@ -126,15 +126,15 @@ public final class DurableMark implements AutoCloseable {
 
     /** Writes the latest value of {@link #advance}. It survives a crash of the process, but maybe not a power cut. */
     synchronized void write() throws IOException {
-        EntryPosition now = latest;
-        if (!closed && !now.equals(written)) {
-            writeSlot(now);
+        EntryPosition current = latest;
+        if (!closed && !current.equals(written)) {
+            writeSlot(current);
         }
     }
 
     /** Forces what was written. */
     void force() throws IOException {
-        synchronized (forcing) {
+        synchronized (forceLock) {
             long through;
             synchronized (this) {
                 if (closed) {
@@ -154,7 +154,7 @@ public final class DurableMark implements AutoCloseable {
      * before that there is no mark, and the start gate relies on the checkpoint and the Raft log.
      */
     public void directoryReplaced(EntryPosition checkpoint) throws IOException {
-        synchronized (forcing) {
+        synchronized (forceLock) {
             synchronized (this) {
                 if (closed) {
                     return;
@@ -189,7 +189,7 @@ public final class DurableMark implements AutoCloseable {
     /** Makes the latest value durable. Safe to call twice. */
     @Override
     public void close() throws IOException {
-        synchronized (forcing) {
+        synchronized (forceLock) {
             try {
                 write();
                 force();

@@ -7,7 +7,7 @@ sealed interface DurableMarkContent {
     /** There is no mark: the replica is new, or it crashed right after a seed was installed. */
     record Absent() implements DurableMarkContent {}
 
-    /** There is one, but it cannot be read. */
+    /** The mark exists, but cannot be read. */
     record Unreadable(String why) implements DurableMarkContent {}
 
     /** @param entry committed, and on this replica's disk */

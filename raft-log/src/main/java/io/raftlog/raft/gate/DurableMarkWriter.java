@@ -16,8 +16,8 @@ import java.util.function.Consumer;
  * <p>Thread-safe.
  */
 final class DurableMarkWriter implements AutoCloseable {
-    private static final long WRITE_EVERY_MS = 50;
-    private static final long FORCE_EVERY_MS = 2_000;
+    private static final long WRITE_INTERVAL_MS = 50;
+    private static final long FORCE_INTERVAL_MS = 2_000;
 
     private final Set<DurableMark> marks = ConcurrentHashMap.newKeySet();
     private final Consumer<IOException> failed;
@@ -30,9 +30,9 @@ final class DurableMarkWriter implements AutoCloseable {
     DurableMarkWriter(Consumer<IOException> failed) {
         this.failed = failed;
         writing.scheduleWithFixedDelay(
-                () -> forEach(DurableMark::write), WRITE_EVERY_MS, WRITE_EVERY_MS, TimeUnit.MILLISECONDS);
+                () -> forEach(DurableMark::write), WRITE_INTERVAL_MS, WRITE_INTERVAL_MS, TimeUnit.MILLISECONDS);
         forcing.scheduleWithFixedDelay(
-                () -> forEach(DurableMark::force), FORCE_EVERY_MS, FORCE_EVERY_MS, TimeUnit.MILLISECONDS);
+                () -> forEach(DurableMark::force), FORCE_INTERVAL_MS, FORCE_INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
 
     private interface Work {
@@ -50,7 +50,7 @@ final class DurableMarkWriter implements AutoCloseable {
     }
 
     /** Writes this mark regularly until it is closed. */
-    void keep(DurableMark mark) {
+    void register(DurableMark mark) {
         marks.removeIf(DurableMark::closed);
         marks.add(mark);
     }

@@ -3,19 +3,19 @@ package io.raftlog.raft.gate;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.GateVerdict.Open;
-import io.raftlog.raft.gate.GateVerdict.OpenAfterCut;
+import io.raftlog.raft.gate.GateVerdict.OpenAfterRepair;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
-import io.raftlog.raft.gate.LogTruncationStep.Delete;
-import io.raftlog.raft.gate.LogTruncationStep.Rename;
-import io.raftlog.raft.gate.LogTruncationStep.Truncate;
+import io.raftlog.raft.gate.RepairStep.Delete;
+import io.raftlog.raft.gate.RepairStep.Rename;
+import io.raftlog.raft.gate.RepairStep.Truncate;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides whether a replica may be opened: its Raft log and checkpoint must reach as far as every other record of it
- * says.
+ * Decides whether a replica may be opened: its Raft log and checkpoint must reach as far as the durable mark, the clean
+ * shutdown and the metadata say.
  *
  * <p>Immutable. Does no I/O.
  */
@@ -43,19 +43,19 @@ final class GateDecision {
 
     static GateVerdict decide(RaftLogScan scan, LogLowerBounds lowerBounds) {
         var decision = new GateDecision(scan, lowerBounds);
-        Optional<String> reason = decision.reasonAgainst();
-        return reason.isPresent() ? new Quarantine(reason.get()) : decision.mend();
+        Optional<String> reason = decision.quarantineReason();
+        return reason.isPresent() ? new Quarantine(reason.get()) : decision.repair();
     }
 
-    private Optional<String> reasonAgainst() {
+    private Optional<String> quarantineReason() {
         return scan.blank()
                 ? lostEverything().or(votes::problem)
                 : votes.problem()
-                        .or(this::forgottenVotes)
+                        .or(this::lostVotes)
                         .or(this::lostBeginning)
                         .or(this::lostEntries)
                         .or(this::lostHistory)
-                        .or(this::doubtfulDamage)
+                        .or(this::ambiguousDamage)
                         .or(this::changedVotes);
     }
 
@@ -97,7 +97,7 @@ final class GateDecision {
                 : Optional.empty();
     }
 
-    private Optional<String> forgottenVotes() {
+    private Optional<String> lostVotes() {
         if (votes.vote().isPresent()) {
             return Optional.empty();
         }
@@ -145,10 +145,8 @@ final class GateDecision {
         return lowerBounds.restored().seeded() && scan.last().index() <= base.index();
     }
 
-    /**
-     * Damage after every known durable entry is what a crash leaves. Without any such entry it could also be data loss.
-     */
-    private Optional<String> doubtfulDamage() {
+    /** Damage after every known durable entry is a torn write. Without a durable mark it could also be data loss. */
+    private Optional<String> ambiguousDamage() {
         if (scan.damage().isEmpty() || superseded()) {
             return Optional.empty();
         }
@@ -169,51 +167,51 @@ final class GateDecision {
     private Optional<String> changedVotes() {
         return lowerBounds
                 .cleanShutdown()
-                .filter(state -> !votes.putsBackLost()
+                .filter(state -> !votes.restoresFile()
                         && state.votesCrc() != scan.votes().crc())
                 .map(state -> "raft-meta or raft-meta.conf in " + scan.directory() + " has changed since the node was"
                         + " stopped");
     }
 
-    private GateVerdict mend() {
+    private GateVerdict repair() {
         var steps = new ArrayList<>(votes.steps());
-        var what = new ArrayList<>(votes.what());
+        var descriptions = new ArrayList<>(votes.what());
         boolean endsBefore = scan.damage().isEmpty() && scan.end() < base.index();
         if (!scan.segments().isEmpty() && (endsBefore || superseded())) {
-            beginBehindCheckpoint(steps, what);
+            discardLog(steps, descriptions);
         } else {
-            mendEntries(steps, what);
+            repairEntries(steps, descriptions);
         }
-        return steps.isEmpty() ? new Open() : new OpenAfterCut(steps, String.join("; ", what));
+        return steps.isEmpty() ? new Open() : new OpenAfterRepair(steps, String.join("; ", descriptions));
     }
 
     /** Ratis cannot append to a log that ends before its snapshot, and none of its entries are needed. */
-    private void beginBehindCheckpoint(List<LogTruncationStep> steps, List<String> what) {
+    private void discardLog(List<RepairStep> steps, List<String> descriptions) {
         scan.purged().forEach(file -> steps.add(new Delete(file)));
         scan.segments().forEach(segment -> steps.add(new Delete(segment.file())));
         scan.beyond().forEach(file -> steps.add(new Delete(file)));
-        what.add("the Raft log ends with " + scan.last() + ", the checkpoint with " + base
+        descriptions.add("the Raft log ends with " + scan.last() + ", the checkpoint with " + base
                 + ": its entries are deleted, and the log continues after the checkpoint");
     }
 
-    private void mendEntries(List<LogTruncationStep> steps, List<String> what) {
+    private void repairEntries(List<RepairStep> steps, List<String> descriptions) {
         for (Path leftover : scan.purged()) {
             steps.add(new Delete(leftover));
-            what.add(leftover.getFileName() + " is deleted: a crash interrupted its purge");
+            descriptions.add(leftover.getFileName() + " is deleted: a crash interrupted its purge");
         }
         for (SegmentScan segment : scan.misnamed()) {
             Path closed = closedFile(segment);
             steps.add(new Rename(segment.file(), closed));
-            what.add(segment.file() + " is closed, as " + closed.getFileName());
+            descriptions.add(segment.file() + " is closed, as " + closed.getFileName());
         }
         scan.damage().ifPresent(damage -> {
             cut(scan.segments().get(scan.segments().size() - 1), steps);
-            what.add("truncated after " + scan.last() + ", where a crash left a torn write: " + damage);
+            descriptions.add("truncated after " + scan.last() + ", where a crash left a torn write: " + damage);
         });
     }
 
     /** Cuts from the end, so that a crash in between leaves a log with a torn tail again. */
-    private void cut(SegmentScan torn, List<LogTruncationStep> steps) {
+    private void cut(SegmentScan torn, List<RepairStep> steps) {
         for (int i = scan.beyond().size() - 1; i >= 0; i--) {
             steps.add(new Delete(scan.beyond().get(i)));
         }

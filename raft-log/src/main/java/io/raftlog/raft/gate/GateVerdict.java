@@ -4,20 +4,21 @@ import java.util.List;
 
 /** The start gate's decision about a replica. */
 sealed interface GateVerdict {
-    /** It is complete. */
+    /** The replica is intact. */
     record Open() implements GateVerdict {}
 
     /**
-     * It has everything that was durable, but a crash left torn writes or lost a rename, which are repaired first.
+     * The replica has everything that was durable, but a crash left torn writes or lost a rename, which are repaired
+     * first.
      *
-     * @param what for the node's log
+     * @param what a description of the repairs, for the node's log
      */
-    record OpenAfterCut(List<LogTruncationStep> steps, String what) implements GateVerdict {
-        public OpenAfterCut {
+    record OpenAfterRepair(List<RepairStep> steps, String what) implements GateVerdict {
+        public OpenAfterRepair {
             steps = List.copyOf(steps);
         }
     }
 
-    /** It may have lost acknowledged entries: it must not vote. */
+    /** The replica may have lost acknowledged entries, so it must not vote. */
     record Quarantine(String reason) implements GateVerdict {}
 }

@@ -3,12 +3,12 @@ package io.raftlog.raft.gate;
 import java.nio.file.Path;
 
 /**
- * The first damaged place of a Raft log.
+ * The first damaged position of a Raft log.
  *
  * <p>Immutable.
  *
  * @param position in the file; everything before it is valid
- * @param what the damage, as text that follows the place
+ * @param what a description of the damage
  */
 record LogDamage(Path file, long position, String what) {
     @Override

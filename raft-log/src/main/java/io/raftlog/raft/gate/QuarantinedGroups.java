@@ -35,19 +35,19 @@ final class QuarantinedGroups {
 
     private final Disk disk;
     private final Path raftDirectory;
-    private final Path aside;
+    private final Path quarantineDirectory;
 
     QuarantinedGroups(Disk disk, Path raftDirectory) {
         this.disk = disk;
         this.raftDirectory = raftDirectory;
-        this.aside = raftDirectory.resolve("quarantined");
+        this.quarantineDirectory = raftDirectory.resolve("quarantined");
     }
 
     /** Every quarantined group, with the reason. */
     Map<UUID, String> all() throws IOException {
         var reasons = new HashMap<UUID, String>();
-        if (Files.isDirectory(aside)) {
-            try (DirectoryStream<Path> groups = Files.newDirectoryStream(aside)) {
+        if (Files.isDirectory(quarantineDirectory)) {
+            try (DirectoryStream<Path> groups = Files.newDirectoryStream(quarantineDirectory)) {
                 for (Path group : groups) {
                     Optional<UUID> id = groupId(group);
                     if (id.isPresent()) {
@@ -68,8 +68,8 @@ final class QuarantinedGroups {
     /** Durable when this returns. */
     void add(UUID groupId, String reason) throws IOException {
         Path log = raftDirectory.resolve(groupId.toString());
-        Path target = aside.resolve(groupId.toString());
-        disk.createDirectories(aside);
+        Path target = quarantineDirectory.resolve(groupId.toString());
+        disk.createDirectories(quarantineDirectory);
         if (!Files.exists(log)) {
             disk.createDirectories(target);
             reasonIn(target).write(UTF_8.encode(reason));
@@ -77,25 +77,25 @@ final class QuarantinedGroups {
         }
         reasonIn(log).write(UTF_8.encode(reason));
         if (Files.exists(target)) {
-            // The one that is there was quarantined first and has more information.
-            target = aside.resolve(groupId + "-again-" + System.currentTimeMillis());
+            // Keep the copy that was quarantined first, which has more information.
+            target = quarantineDirectory.resolve(groupId + "-again-" + System.currentTimeMillis());
         }
         disk.rename(log, target);
-        disk.syncDirectory(aside);
+        disk.syncDirectory(quarantineDirectory);
         disk.syncDirectory(raftDirectory);
     }
 
     /** Deletes the Raft log of a quarantined group, and all copies if it was quarantined more than once. */
     void discard(UUID groupId) throws IOException {
-        if (!Files.isDirectory(aside)) {
+        if (!Files.isDirectory(quarantineDirectory)) {
             return;
         }
-        try (DirectoryStream<Path> remains = Files.newDirectoryStream(aside, groupId + "*")) {
-            for (Path group : remains) {
+        try (DirectoryStream<Path> copies = Files.newDirectoryStream(quarantineDirectory, groupId + "*")) {
+            for (Path group : copies) {
                 FileTree.delete(group);
             }
         }
-        disk.syncDirectory(aside);
+        disk.syncDirectory(quarantineDirectory);
     }
 
     private ChecksummedFile reasonIn(Path group) {

@@ -76,9 +76,7 @@ final class SegmentParser {
             position = HEADER.length;
             return Optional.empty();
         }
-        return nonZeroFrom(matching) < 0
-                ? Optional.empty()
-                : Optional.of("does not begin as a segment of a Raft log does");
+        return nonZeroFrom(matching) < 0 ? Optional.empty() : Optional.of("has no Raft log segment header");
     }
 
     /** Whether a closed segment has all entries that its name says. Ratis ignores bytes after them. */
@@ -100,14 +98,14 @@ final class SegmentParser {
                 return Optional.of("an entry is cut short by the file's end");
             }
             if (shift > 28) {
-                return Optional.of("the length of an entry is no number");
+                return Optional.of("the length of an entry is not a valid varint");
             }
             next = bytes.get(at++);
             length |= (next & 0x7f) << shift;
             shift += 7;
         } while (next < 0);
         if (length <= 0 || length > StartGate.MAX_ENTRY_BYTES || next == 0) {
-            return Optional.of("an entry of " + length + " bytes cannot be");
+            return Optional.of("an entry has the invalid length " + length);
         }
         if (length > bytes.limit() - at - CRC_BYTES) {
             return Optional.of("an entry of " + length + " bytes reaches beyond the file's end");

@@ -8,7 +8,7 @@ import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaFiles;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.CleanShutdown.GroupState;
-import io.raftlog.raft.gate.GateVerdict.OpenAfterCut;
+import io.raftlog.raft.gate.GateVerdict.OpenAfterRepair;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
 import io.raftlog.raft.workaround.VoteBackup;
 import io.raftlog.raft.workaround.VoteBackupContent;
@@ -36,18 +36,18 @@ import org.slf4j.LoggerFactory;
  * <p>Confined to one thread at a time, except {@link #quarantined}.
  */
 public final class StartGate implements AutoCloseable {
-    /** Longest entry of a Raft log. Ratis is configured with the same limit and reads no longer ones. */
+    /** Size of the largest entry of a Raft log. Ratis is configured with the same limit and reads no larger ones. */
     public static final int MAX_ENTRY_BYTES = 2 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(StartGate.class);
-    /** More than one segment may have been written since the last fsync: the newest, and the one closed before it. */
+    /** The segments that may have been written since the last fsync: the newest, and the one before it. */
     private static final int UNFORCED_SEGMENTS = 2;
 
     private final Disk disk;
     private final Path raftDirectory;
-    private final QuarantinedGroups aside;
+    private final QuarantinedGroups quarantineDirectory;
     private final CleanShutdown cleanShutdown;
-    private final Map<UUID, GroupState> stoppedInOrder;
+    private final Map<UUID, GroupState> cleanlyStopped;
     private final DurableMarkWriter marks;
     private final Map<UUID, String> quarantined;
 
@@ -56,15 +56,15 @@ public final class StartGate implements AutoCloseable {
      *
      * @param onDisk whether the whole Raft log is known to be on disk
      */
-    private record Examined(RaftLogScan scan, DurableMarkContent mark, boolean onDisk, GateVerdict verdict) {}
+    private record Inspection(RaftLogScan scan, DurableMarkContent mark, boolean onDisk, GateVerdict verdict) {}
 
     private StartGate(Disk disk, Path raftDirectory, Consumer<IOException> markFailed) throws IOException {
         this.disk = disk;
         this.raftDirectory = raftDirectory;
-        this.aside = new QuarantinedGroups(disk, raftDirectory);
-        this.quarantined = new ConcurrentHashMap<>(aside.all());
+        this.quarantineDirectory = new QuarantinedGroups(disk, raftDirectory);
+        this.quarantined = new ConcurrentHashMap<>(quarantineDirectory.all());
         this.cleanShutdown = new CleanShutdown(disk, raftDirectory);
-        this.stoppedInOrder = cleanShutdown.take();
+        this.cleanlyStopped = cleanShutdown.readAndDelete();
         this.marks = new DurableMarkWriter(markFailed);
     }
 
@@ -103,55 +103,59 @@ public final class StartGate implements AutoCloseable {
     public Optional<DurableMark> admit(
             UUID groupId, Optional<ReplicaFiles> files, MachineContent restored, ReplicaHistory history)
             throws IOException {
-        Optional<String> decided = aside.decided(groupId);
+        Optional<String> decided = quarantineDirectory.decided(groupId);
         if (decided.isPresent()) {
             quarantine(groupId, decided.get());
         }
         if (quarantined.containsKey(groupId)) {
             return Optional.empty();
         }
-        Path home = files.map(ReplicaFiles::directory).orElse(log(groupId));
-        disk.createDirectories(home);
-        Examined examined = examine(groupId, home, files, restored, history);
-        if (examined.verdict() instanceof Quarantine quarantine) {
+        Path markDirectory = files.map(ReplicaFiles::directory).orElse(log(groupId));
+        disk.createDirectories(markDirectory);
+        Inspection inspection = inspect(groupId, markDirectory, files, restored, history);
+        if (inspection.verdict() instanceof Quarantine quarantine) {
             quarantine(groupId, quarantine.reason());
             return Optional.empty();
         }
-        if (examined.verdict() instanceof OpenAfterCut cut) {
+        if (inspection.verdict() instanceof OpenAfterRepair cut) {
             LOG.warn("Raft group {}: {}", groupId, cut.what());
-            for (LogTruncationStep step : cut.steps()) {
-                step.carryOut(disk);
+            for (RepairStep step : cut.steps()) {
+                step.apply(disk);
             }
         }
-        if (!examined.onDisk()) {
-            force(examined.scan());
+        if (!inspection.onDisk()) {
+            force(inspection.scan());
         }
-        tell(groupId, examined);
-        stoppedInOrder.remove(groupId);
+        logOpening(groupId, inspection);
+        cleanlyStopped.remove(groupId);
         disk.createDirectories(log(groupId));
         // The backup must exist before Ratis changes the files that it copies.
         VoteBackup.open(disk, log(groupId));
-        DurableMark mark = DurableMark.open(disk, home);
-        marks.keep(mark);
+        DurableMark mark = DurableMark.open(disk, markDirectory);
+        marks.register(mark);
         return Optional.of(mark);
     }
 
-    private Examined examine(
-            UUID groupId, Path home, Optional<ReplicaFiles> files, MachineContent restored, ReplicaHistory history)
+    private Inspection inspect(
+            UUID groupId,
+            Path markDirectory,
+            Optional<ReplicaFiles> files,
+            MachineContent restored,
+            ReplicaHistory history)
             throws IOException {
-        DurableMarkContent mark = DurableMark.read(home);
+        DurableMarkContent mark = DurableMark.read(markDirectory);
         RaftLogScan scan = RaftLogScanner.scan(
                 log(groupId),
                 restored.last(),
                 files.map(own -> check(own, restored.last(), mark)).orElse(EntryCheck.NOTHING));
-        Optional<GroupState> stopped = Optional.ofNullable(stoppedInOrder.get(groupId));
+        Optional<GroupState> stopped = Optional.ofNullable(cleanlyStopped.get(groupId));
         VoteBackupContent votes = Files.isDirectory(log(groupId))
                 ? VoteBackup.read(disk, log(groupId))
                 : new VoteBackupContent.Unreadable(log(groupId) + " is missing");
         var lowerBounds = new LogLowerBounds(mark, restored, stopped, votes, history);
         boolean onDisk =
                 stopped.filter(state -> state.last().equals(scan.last())).isPresent();
-        return new Examined(scan, mark, onDisk, GateDecision.decide(scan, lowerBounds));
+        return new Inspection(scan, mark, onDisk, GateDecision.decide(scan, lowerBounds));
     }
 
     /**
@@ -192,28 +196,28 @@ public final class StartGate implements AutoCloseable {
         disk.syncDirectory(scan.directory());
     }
 
-    private static void tell(UUID groupId, Examined examined) {
-        if (!examined.scan().blank() && !(examined.mark() instanceof DurableMarkContent.At)) {
+    private static void logOpening(UUID groupId, Inspection inspection) {
+        if (!inspection.scan().blank() && !(inspection.mark() instanceof DurableMarkContent.At)) {
             LOG.info(
                     "Raft group {} has no readable durable mark; its Raft log is intact and opens with {}",
                     groupId,
-                    examined.scan().last());
+                    inspection.scan().last());
         }
-        LOG.debug("Raft group {} opens with {}; {}", groupId, examined.scan().last(), examined.mark());
+        LOG.debug("Raft group {} opens with {}; {}", groupId, inspection.scan().last(), inspection.mark());
     }
 
     /** Moves a group's Raft log to quarantine, durably, so that it is not opened. */
     public void quarantine(UUID groupId, String reason) throws IOException {
         LOG.error("Raft group {} is quarantined: {}", groupId, reason);
-        aside.add(groupId, reason);
-        stoppedInOrder.remove(groupId);
+        quarantineDirectory.add(groupId, reason);
+        cleanlyStopped.remove(groupId);
         quarantined.put(groupId, reason);
     }
 
     /** Deletes the Raft log of a quarantined group; does nothing for any other. */
     public void discard(UUID groupId) throws IOException {
         if (quarantined.containsKey(groupId)) {
-            aside.discard(groupId);
+            quarantineDirectory.discard(groupId);
             quarantined.remove(groupId);
         }
     }

@@ -29,15 +29,15 @@ import java.util.Optional;
  *
  * @param problem why the files cannot be repaired or trusted
  * @param vote the restored one; empty if the one in the file is used
- * @param putsBackLost whether a damaged or missing file is restored, which explains a change since the clean shutdown
+ * @param restoresFile whether a damaged or missing file is restored, which explains a change since the clean shutdown
  * @param steps the repairs
  * @param what the same, for the node's log
  */
 record VoteRepair(
         Optional<String> problem,
         Optional<Vote> vote,
-        boolean putsBackLost,
-        List<LogTruncationStep> steps,
+        boolean restoresFile,
+        List<RepairStep> steps,
         List<String> what) {
     VoteRepair {
         steps = List.copyOf(steps);
@@ -45,10 +45,10 @@ record VoteRepair(
     }
 
     /** @param lastTerm term of the last entry in the replica's Raft log or checkpoint */
-    static VoteRepair of(RaftLogScan scan, VoteBackupContent copy, long lastTerm) {
-        return copy instanceof VoteBackupContent.Unreadable unreadable
-                ? without(scan.votes().problem(), unreadable.why(), scan)
-                : by((VoteBackupContent.Of) copy, scan, lastTerm);
+    static VoteRepair of(RaftLogScan scan, VoteBackupContent backup, long lastTerm) {
+        return backup instanceof VoteBackupContent.Unreadable unreadable
+                ? withoutBackup(scan.votes().problem(), unreadable.why(), scan)
+                : fromBackup((VoteBackupContent.Of) backup, scan, lastTerm);
     }
 
     private static VoteRepair none(Optional<String> problem) {
@@ -56,7 +56,7 @@ record VoteRepair(
     }
 
     /** @param why why the backup is not valid */
-    private static VoteRepair without(Optional<String> lost, String why, RaftLogScan scan) {
+    private static VoteRepair withoutBackup(Optional<String> lost, String why, RaftLogScan scan) {
         if (lost.isPresent() || scan.votes().absent()) {
             return none(lost.map(what -> what + "; it cannot be restored: " + why));
         }
@@ -69,67 +69,67 @@ record VoteRepair(
                 List.of(why + ", so the vote in raft-meta may not be the one that was sent; continues with " + next));
     }
 
-    private static LogTruncationStep replaceVote(RaftLogScan scan, Vote vote) {
-        return new LogTruncationStep.Replace(VoteFiles.vote(scan.directory()), vote.raftMeta());
+    private static RepairStep replaceVote(RaftLogScan scan, Vote vote) {
+        return new RepairStep.Replace(VoteFiles.vote(scan.directory()), vote.raftMeta());
     }
 
-    private static VoteRepair by(VoteBackupContent.Of copy, RaftLogScan scan, long lastTerm) {
+    private static VoteRepair fromBackup(VoteBackupContent.Of backup, RaftLogScan scan, long lastTerm) {
         VoteFiles files = scan.votes();
-        SavedVote copied = copy.copied();
-        Optional<String> otherVote = otherVote(scan, copied.vote());
-        if (otherVote.isPresent() && files.vote().term() < copied.vote().term()) {
+        SavedVote saved = backup.saved();
+        Optional<String> otherVote = otherVote(scan, saved.vote());
+        if (otherVote.isPresent() && files.vote().term() < saved.vote().term()) {
             return none(otherVote);
         }
-        Optional<String> lostVote = lostVote(scan, copied);
-        Optional<String> lostMembers = lostMembers(scan, copied);
-        Optional<String> doubt = copied.membersLeftOut() && lostMembers.isPresent()
+        Optional<String> lostVote = lostVote(scan, saved);
+        Optional<String> lostMembers = lostMembers(scan, saved);
+        Optional<String> doubt = saved.membersOmitted() && lostMembers.isPresent()
                 ? Optional.of("there are too many members for the backup")
-                : copy.doubt();
+                : backup.doubt();
         if (doubt.isPresent()) {
-            return without(lostVote.or(() -> lostMembers), doubt.get(), scan);
+            return withoutBackup(lostVote.or(() -> lostMembers), doubt.get(), scan);
         }
-        var steps = new ArrayList<LogTruncationStep>();
+        var steps = new ArrayList<RepairStep>();
         var what = new ArrayList<String>();
         Optional<String> wrongVote = lostVote.or(() -> otherVote);
         Optional<Vote> vote =
-                wrongVote.map(wrong -> copied.vote().term() >= lastTerm ? copied.vote() : new Vote(lastTerm, ""));
-        vote.ifPresent(putBack -> {
-            steps.add(replaceVote(scan, putBack));
-            what.add(wrongVote.get() + "; restored from its backup: " + putBack);
+                wrongVote.map(wrong -> saved.vote().term() >= lastTerm ? saved.vote() : new Vote(lastTerm, ""));
+        vote.ifPresent(restored -> {
+            steps.add(replaceVote(scan, restored));
+            what.add(wrongVote.get() + "; restored from its backup: " + restored);
         });
         lostMembers.ifPresent(lost -> {
             Path file = VoteFiles.members(scan.directory());
-            steps.add(copied.members()
-                    .<LogTruncationStep>map(members -> new LogTruncationStep.Replace(file, members))
-                    .orElse(new LogTruncationStep.Delete(file)));
+            steps.add(saved.members()
+                    .<RepairStep>map(members -> new RepairStep.Replace(file, members))
+                    .orElse(new RepairStep.Delete(file)));
             what.add(lost + "; "
-                    + (copied.members().isPresent() ? "restored from its backup" : "the Raft log has the members"));
+                    + (saved.members().isPresent() ? "restored from its backup" : "the Raft log has the members"));
         });
         boolean lost = lostVote.isPresent() || lostMembers.isPresent();
         return new VoteRepair(Optional.empty(), vote, lost, steps, what);
     }
 
-    private static Optional<String> lostVote(RaftLogScan scan, SavedVote copied) {
-        boolean nothingToLose = scan.blank() && copied.equals(SavedVote.NOTHING);
+    private static Optional<String> lostVote(RaftLogScan scan, SavedVote saved) {
+        boolean nothingToLose = scan.blank() && saved.equals(SavedVote.NOTHING);
         return scan.votes().absent() && !nothingToLose
                 ? Optional.of("raft-meta is missing in " + scan.directory())
                 : scan.votes().voteProblem();
     }
 
     /** A different vote in the same term: Ratis may write one, but it was never sent. See {@link VoteBackup}. */
-    private static Optional<String> otherVote(RaftLogScan scan, Vote copied) {
+    private static Optional<String> otherVote(RaftLogScan scan, Vote saved) {
         VoteFiles files = scan.votes();
-        return files.voteProblem().isEmpty() && !files.absent() && copied.isForgottenBy(files.vote())
+        return files.voteProblem().isEmpty() && !files.absent() && saved.isForgottenBy(files.vote())
                 ? Optional.of(
-                        "raft-meta in " + scan.directory() + " has " + files.vote() + ", but its backup has " + copied)
+                        "raft-meta in " + scan.directory() + " has " + files.vote() + ", but its backup has " + saved)
                 : Optional.empty();
     }
 
-    private static Optional<String> lostMembers(RaftLogScan scan, SavedVote copied) {
+    private static Optional<String> lostMembers(RaftLogScan scan, SavedVote saved) {
         VoteFiles files = scan.votes();
         return files.membersProblem().isEmpty()
                         && files.members().isEmpty()
-                        && copied.members().isPresent()
+                        && saved.members().isPresent()
                 ? Optional.of("raft-meta.conf is missing in " + scan.directory())
                 : files.membersProblem();
     }

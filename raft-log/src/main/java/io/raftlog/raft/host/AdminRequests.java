@@ -33,7 +33,7 @@ final class AdminRequests {
     }
 
     RaftClientReply add(RaftGroup group) throws IOException {
-        // Never format: existing files have this replica's votes.
+        // Never format, because existing files hold this replica's votes.
         return server.groupManagement(GroupManagementRequest.newAdd(
                 clientId, server.getId(), callIds.incrementAndGet(), group, /* format= */ false));
     }
@@ -48,7 +48,7 @@ final class AdminRequests {
                 /* renameDirectory= */ false));
     }
 
-    /** Asks the leader on this node to make a group's members its voters. */
+    /** Makes the group's members its voters, through the leader on this node. */
     CompletableFuture<RaftClientReply> setVoters(RaftGroup group) {
         try {
             return server.setConfigurationAsync(new SetConfigurationRequest(

@@ -31,7 +31,7 @@ final class EntrySizes {
         fits(
                 "an entry",
                 largest,
-                "what a group may have under way",
+                "a group's limit of bytes in flight",
                 RaftServerConfigKeys.Write.byteLimit(properties).getSize());
     }
 
@@ -41,7 +41,7 @@ final class EntrySizes {
         fits(
                 "the longest command, " + machine.maxCommandBytes() + ", and its envelope",
                 machine.maxCommandBytes() + GroupProperties.ENTRY_OVERHEAD_BYTES,
-                "what is read of a Raft log",
+                "the largest entry that is read from a Raft log",
                 StartGate.MAX_ENTRY_BYTES);
         fits(
                 "the longest command, " + machine.maxCommandBytes() + ", with its data, " + data

@@ -17,8 +17,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the start gate for each group. A group's state machine is created before Ratis asks for it, because the Raft log
- * is checked against its files.
+ * Runs the start gate for each group. A group's state machine is created before Ratis needs it, because the Raft log is
+ * checked against its files.
  *
  * <p>Thread-safe.
  */
@@ -55,7 +55,7 @@ final class GatedGroups implements AutoCloseable {
         return groups;
     }
 
-    /** How many groups may be opened and are not yet. */
+    /** The number of groups that were admitted but not opened yet. */
     int admitted() {
         return waiting.size();
     }

@@ -60,7 +60,7 @@ final class GroupLifecycle {
      * @throws GroupQuarantinedException if this node's replica must not vote
      */
     synchronized void open(UUID groupId, RaftGroup group, ReplicaHistory history) throws IOException {
-        closes.expectNoLonger(groupId);
+        closes.cancelExpectation(groupId);
         if (openGroups().contains(groupId)) {
             return;
         }
@@ -68,7 +68,7 @@ final class GroupLifecycle {
             // The replica is open without members, or closed itself because it was no longer a member. Reopen it; its
             // votes are kept.
             close(groupId, /* deleteLog= */ false);
-            closes.expectNoLonger(groupId);
+            closes.cancelExpectation(groupId);
         }
         if (!gate.admit(groupId, history)) {
             throw new GroupQuarantinedException(
@@ -108,7 +108,7 @@ final class GroupLifecycle {
         });
         if (closed.isEmpty()) {
             throw new IOException("group " + groupId + " did not close within "
-                    + bounded.within().toSeconds() + " s");
+                    + bounded.timeout().toSeconds() + " s");
         }
         newReplicas.closed(RaftGroupId.valueOf(groupId));
         ((PeerTransport) server.getServerRpc()).forget(groupId);
@@ -119,8 +119,8 @@ final class GroupLifecycle {
     }
 
     /**
-     * From now on no group is opened, and all may close. Waits for a group that is being opened. False if this was
-     * called before.
+     * Marks all groups as closing, after waiting for a group that is being opened. Returns false if it was called
+     * before.
      */
     synchronized boolean beginClosingAll() {
         boolean first = !closes.expectsAll();

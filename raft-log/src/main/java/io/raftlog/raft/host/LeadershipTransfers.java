@@ -22,7 +22,7 @@ final class LeadershipTransfers {
     /** As the target of a transfer: the leader steps down and the others elect. */
     private static final @Nullable RaftPeerId ANY_MEMBER = null;
 
-    private static final List<String> NEVER_ENDED = List.of(
+    private static final List<String> STUCK_RESULTS = List.of(
             "NULL_FOLLOWER", "NULL_LOG_APPENDER", "LAST_ENTRY_CHANGED", "FAILED_TO_START", "COMPLETED_EXCEPTIONALLY");
 
     private final AdminRequests requests;
@@ -34,7 +34,7 @@ final class LeadershipTransfers {
     /** Completes with whether the leader on this node transferred leadership. */
     CompletableFuture<Boolean> to(UUID groupId, int nodeId, Duration timeout) {
         return transfer(groupId, PeerIds.of(nodeId), timeout).thenApply(reply -> {
-            if (reply.filter(LeadershipTransfers::endedBeforeItBegan).isPresent()) {
+            if (reply.filter(LeadershipTransfers::isStuck).isPresent()) {
                 LOG.warn(
                         "leadership of group {} was not transferred to node {}; this node steps down, since the group would"
                                 + " otherwise reject all proposals: {}",
@@ -65,8 +65,8 @@ final class LeadershipTransfers {
      * Whether a transfer failed in a way that Ratis 3.3.0 does not clean up after. It then still regards the transfer
      * as pending, rejects every proposal, and fails every further transfer. Only stepping down ends that.
      */
-    private static boolean endedBeforeItBegan(RaftClientReply reply) {
+    private static boolean isStuck(RaftClientReply reply) {
         String reason = String.valueOf(reply.getException());
-        return NEVER_ENDED.stream().anyMatch(reason::contains);
+        return STUCK_RESULTS.stream().anyMatch(reason::contains);
     }
 }

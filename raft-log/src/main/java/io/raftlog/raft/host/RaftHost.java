@@ -56,19 +56,18 @@ import org.apache.ratis.statemachine.StateMachine;
  * <p>Thread-safe.
  */
 public final class RaftHost implements AutoCloseable {
-    private static final Duration PEER_SILENCE = Duration.ofSeconds(3);
+    private static final Duration PEER_TIMEOUT = Duration.ofSeconds(3);
     private static final int HEARTBEATS_PER_TIMEOUT = 3;
-    private static final Duration CLOSE_WITHIN = Duration.ofSeconds(10);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration STEP_DOWN_TIMEOUT = Duration.ofSeconds(1);
 
     /**
      * @param directory has the Raft logs of all groups, a folder each
      * @param bind address on which this node's Raft port listens
      * @param routes maps the addresses of other nodes to those to connect to
-     * @param electionTimeout a follower that hears nothing from a leader starts an election after this time at the
-     *     earliest, and after two thirds more at the latest. A leader that hears from no majority for this long steps
-     *     down
-     * @param clusterLevel the present one, see {@link RaftGroupHandle#clusterLevel}
+     * @param electionTimeout a follower that receives nothing from a leader starts an election after this time at the
+     *     earliest, and after two thirds more at the latest. A leader that reaches no majority for this long steps down
+     * @param clusterLevel the current level, see {@link RaftGroupHandle#clusterLevel}
      */
     public record Config(
             int nodeId,
@@ -119,7 +118,7 @@ public final class RaftHost implements AutoCloseable {
     private final OpeningGroups opening = new OpeningGroups();
     private final NewReplicaVotes newReplicas = new NewReplicaVotes();
     private final ExpectedCloses closes = new ExpectedCloses();
-    private final BoundedClose bounded = new BoundedClose(CLOSE_WITHIN);
+    private final BoundedClose bounded = new BoundedClose(CLOSE_TIMEOUT);
     private final GroupLifecycle lifecycle;
 
     private RaftHost(Config config, GatedGroups gate) throws IOException {
@@ -136,9 +135,9 @@ public final class RaftHost implements AutoCloseable {
                                 new InetSocketAddress(
                                         config.bind().host(), config.bind().port()),
                                 config.routes(),
-                                PEER_SILENCE,
+                                PEER_TIMEOUT,
                                 config.electionTimeout().dividedBy(HEARTBEATS_PER_TIMEOUT),
-                                proposals::answer,
+                                proposals::handle,
                                 this::confirmsVote,
                                 states::handle,
                                 opening,
@@ -150,7 +149,7 @@ public final class RaftHost implements AutoCloseable {
                 .build();
         this.elections = new ElectionTrigger(server);
         this.leaderlessGroups = new LeaderlessGroupMonitor(elections);
-        this.watchdog = new Watchdog(new GroupProgressReader(server, closes::expects)::vitals, config.failStop());
+        this.watchdog = new Watchdog(new GroupProgressReader(server, closes::expects)::read, config.failStop());
         this.ratisErrors = RatisErrors.haltOn(server.getId() + "@", config.failStop(), closes);
         var requests = new AdminRequests(server);
         this.transfers = new LeadershipTransfers(requests);
@@ -167,7 +166,7 @@ public final class RaftHost implements AutoCloseable {
      */
     public static RaftHost start(Config config, Function<UUID, ReplicatedStateMachine> machines) throws IOException {
         var gate = GatedGroups.open(config, machines);
-        int groups = gate.admitted(); // Ratis begins to take them when the server is built.
+        int groups = gate.admitted(); // Count them now, because Ratis starts taking them while the server is built.
         RaftHost host;
         try {
             host = new RaftHost(config, gate);
@@ -225,14 +224,14 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    /** This node starts no election in a group that it has just created for some seconds, so that the first member wins. */
+    /** Delays this node's first election in a new group by some seconds, so that the first member wins. */
     public void yieldFirstElection(UUID groupId) {
         leaderlessGroups.yieldFirst(groupId);
     }
 
     /**
-     * Opens a group that this node is to join, if it is not open yet. The replica receives entries once the leader was
-     * asked to add it ({@link #setMembers}), and votes once it has been added.
+     * Opens a group that this node is to join, if it is not open yet. The replica receives entries once the leader
+     * starts to add it ({@link #setMembers}), and votes once it has been added.
      *
      * @param voters the group's present members
      * @throws GroupQuarantinedException if this node's replica must not vote
@@ -245,10 +244,10 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Asks the leader on this node to make these members the group's voters. New ones must have {@linkplain #joinGroup
-     * joined}; they catch up first, which may take long, and then become voters in the same step in which others are
-     * removed. Completes once that is committed; at once if nothing changes. After a failure the outcome is unknown:
-     * see {@link #membership}.
+     * Makes these members the group's voters, through the leader on this node. New ones must have
+     * {@linkplain #joinGroup joined}; they catch up first, which may take long, and then become voters in the same step
+     * in which others are removed. Completes once that is committed; at once if nothing changes. After a failure the
+     * outcome is unknown: see {@link #membership}.
      *
      * <p>Must not remove the leader itself: it would stop without a successor.
      */
@@ -302,8 +301,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Asks a member for the state of its state machine, see {@link ReplicatedStateMachine#stateBytes}; empty if it has
-     * none to give. The group must be open here.
+     * Fetches the state of a member's state machine, see {@link ReplicatedStateMachine#stateBytes}; empty if it
+     * provides none. The group must be open here.
      *
      * @param timeout for each chunk
      */
@@ -319,7 +318,7 @@ public final class RaftHost implements AutoCloseable {
         return transfers.stepDown(groupId, STEP_DOWN_TIMEOUT);
     }
 
-    /** The election of this group never waits for those of others, which cannot serve anybody without it. */
+    /** Exempts this group's elections from the concurrency limit, because the other groups depend on it. */
     public void prefer(UUID groupId) {
         leaderlessGroups.prefer(groupId);
     }
@@ -328,7 +327,7 @@ public final class RaftHost implements AutoCloseable {
         return peers;
     }
 
-    /** Asks the leader on this node to transfer leadership to another member. Completes with whether it did. */
+    /** Transfers leadership from this node to another member. Completes with whether it succeeded. */
     public CompletableFuture<Boolean> transferLeadership(UUID groupId, int toNodeId, Duration timeout) {
         return transfers.to(groupId, toNodeId, timeout);
     }
@@ -338,7 +337,7 @@ public final class RaftHost implements AutoCloseable {
         return elections.position(groupId);
     }
 
-    /** The same for all groups. {@link #status} has more details, and costs more. */
+    /** {@link #position} of all groups. {@link #status} has more details, and costs more. */
     public List<ReplicaPosition> positions() {
         return elections.positions();
     }

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RaftPeers {
     private static final Logger LOG = LoggerFactory.getLogger(RaftPeers.class);
-    private static final UUID NO_GROUP = new UUID(0, 1); // Ratis refuses 0.
+    private static final UUID NO_GROUP = new UUID(0, 1); // Ratis rejects the zero UUID.
 
     private final PeerTransport transport;
 
@@ -37,7 +37,7 @@ public final class RaftPeers {
         transport.onUnreachable(peer -> callback.accept(PeerIds.nodeId(peer)));
     }
 
-    /** Asks a node what it knows about a group. May take seconds. */
+    /** Queries a node for its state of a group. May block for seconds. */
     public RemoteGroupState probe(UUID groupId, RaftMember node) {
         try {
             return switch (transport.probe(PeerIds.peer(node), groupId)) {
@@ -52,10 +52,9 @@ public final class RaftPeers {
     }
 
     /**
-     * Why the Raft port of a node does not answer; empty if it does. The node may be this one. May take seconds.
+     * Why a node's Raft port does not respond; empty if it does. The node may be this one. May block for seconds.
      *
-     * @param elsewhere where the node may be if it is not at the address that its groups know. If it answers only
-     *     there, all groups reach it there from now on
+     * @param elsewhere a new address of the node. If it responds only there, all groups use that address from now on
      */
     public Optional<String> unreachable(RaftMember node, Optional<NodeAddress> elsewhere) {
         Optional<String> reason = unreachable(node);

@@ -17,7 +17,7 @@ final class RaftSettings {
     /** Largest entry with its data, which is a record batch of the largest size. */
     static final SizeInBytes MAX_ENTRY = SizeInBytes.valueOf(17 << 20);
 
-    private static final int NEWCOMER_ENTRIES_BEHIND = 64;
+    private static final int STAGING_CATCHUP_GAP = 64;
 
     private RaftSettings() {}
 
@@ -73,16 +73,16 @@ final class RaftSettings {
     private static void timing(RaftProperties properties, RaftHost.Config config, int groups) {
         long election = config.electionTimeout().toMillis();
         RaftServerConfigKeys.Rpc.setTimeoutMin(properties, millis(election));
-        RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(longest(election)));
-        // A new group has no leader to wait for. But if there are many, they have to take turns.
-        boolean atOnce = groups <= LeaderlessElections.AT_ONCE;
+        RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(maxTimeout(election)));
+        // A new group has no leader to wait for. With many groups, LeaderlessElections limits the concurrent elections.
+        boolean fewGroups = groups <= LeaderlessElections.MAX_CONCURRENT_ELECTIONS;
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
-                properties, millis(atOnce ? Math.min(200, election) : election));
+                properties, millis(fewGroups ? Math.min(200, election) : election));
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
-                properties, millis(atOnce ? Math.min(500, longest(election)) : longest(election)));
+                properties, millis(fewGroups ? Math.min(500, maxTimeout(election)) : maxTimeout(election)));
         // How close a new member must be before it becomes a voter. The default is nearly as far as a leader may be
         // ahead.
-        RaftServerConfigKeys.setStagingCatchupGap(properties, NEWCOMER_ENTRIES_BEHIND);
+        RaftServerConfigKeys.setStagingCatchupGap(properties, STAGING_CATCHUP_GAP);
         RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, seconds(30));
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, seconds(3));
         // A pause before each append would add its whole length to the latency of a single record.
@@ -94,8 +94,8 @@ final class RaftSettings {
     }
 
     /** Long enough that two followers rarely start an election at the same time. */
-    private static long longest(long shortest) {
-        return shortest * 5 / 3;
+    private static long maxTimeout(long minTimeout) {
+        return minTimeout * 5 / 3;
     }
 
     private static TimeDuration millis(long millis) {

@@ -55,22 +55,22 @@ final class RatisMembership {
         Set<Integer> voters = known.getCurrentPeers(RaftPeerRole.FOLLOWER).stream()
                 .map(peer -> PeerIds.nodeId(peer.getId()))
                 .collect(Collectors.toSet());
-        List<RaftGroupStatus.Follower> joining = strangers(division);
+        List<RaftGroupStatus.Follower> joining = nonMembers(division);
         return new RaftGroupMembership(voters, stable && committed && !changing.contains(groupId), joining);
     }
 
     /** Replicas that the leader sends entries to although neither the old nor the new configuration has them. */
-    private static List<RaftGroupStatus.Follower> strangers(RaftServer.Division division) {
+    private static List<RaftGroupStatus.Follower> nonMembers(RaftServer.Division division) {
         RaftConfiguration known = division.getRaftConf();
         return RatisGroup.followersOf(division).stream()
                 .filter(follower -> known.getPeer(PeerIds.of(follower.nodeId())) == null)
                 .toList();
     }
 
-    /** Asks the leader on this node to make these members the voters; completes once that is committed. */
+    /** Makes these members the voters, through the leader on this node. Completes once that is committed. */
     CompletableFuture<Void> set(UUID groupId, List<RaftMember> voters) {
         if (!changing.add(groupId)) {
-            return CompletableFuture.failedFuture(new IOException("another change of the members is under way"));
+            return CompletableFuture.failedFuture(new IOException("another membership change is in progress"));
         }
         Set<Integer> wanted = voters.stream().map(RaftMember::nodeId).collect(Collectors.toSet());
         if (stillSendsToOneOf(groupId, wanted)) {
@@ -91,8 +91,8 @@ final class RatisMembership {
      */
     private boolean stillSendsToOneOf(UUID groupId, Set<Integer> voters) {
         try {
-            return strangers(server.getDivision(RaftGroupId.valueOf(groupId))).stream()
-                    .anyMatch(stranger -> voters.contains(stranger.nodeId()));
+            return nonMembers(server.getDivision(RaftGroupId.valueOf(groupId))).stream()
+                    .anyMatch(follower -> voters.contains(follower.nodeId()));
         } catch (IOException | IllegalStateException notOpen) {
             return false;
         }

@@ -17,46 +17,47 @@ import org.slf4j.LoggerFactory;
 /**
  * Starts a Raft server with all groups that it has on disk.
  *
- * <p>With a thousand groups, those that are open would leave no time to open the others: the apply thread of a group polls
- * ten times a second until its parts are replaced, and none of them has a leader. So elections begin when all are open.
+ * <p>With a thousand groups, the open ones would starve the opening of the others: each polls ten times a second until
+ * its workarounds are installed, and each starts elections. So the workarounds are installed during the start, and
+ * elections are postponed until all groups are open.
  */
 final class ServerStart {
     private static final Logger LOG = LoggerFactory.getLogger(ServerStart.class);
-    private static final Duration PAUSE = Duration.ofMillis(250);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
     private ServerStart() {}
 
     /** Returns once all groups are open. */
     static void of(RaftServer server, ElectionTrigger elections, int groups) throws IOException {
-        ScheduledExecutorService replacing =
+        ScheduledExecutorService executor =
                 Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-start"));
-        replacing.scheduleWithFixedDelay(
+        executor.scheduleWithFixedDelay(
                 () -> {
-                    replaceParts(server);
-                    if (groups > LeaderlessElections.AT_ONCE) {
+                    installWorkarounds(server);
+                    if (groups > LeaderlessElections.MAX_CONCURRENT_ELECTIONS) {
                         elections.postponeElections();
                     }
                 },
-                PAUSE.toMillis(),
-                PAUSE.toMillis(),
+                POLL_INTERVAL.toMillis(),
+                POLL_INTERVAL.toMillis(),
                 TimeUnit.MILLISECONDS);
         try {
             server.start();
         } finally {
-            replacing.shutdown();
+            executor.shutdown();
         }
-        replaceParts(server);
+        installWorkarounds(server);
     }
 
-    private static void replaceParts(RaftServer server) {
+    private static void installWorkarounds(RaftServer server) {
         for (RaftGroupId group : server.getGroupIds()) {
             try {
                 RaftServer.Division division = server.getDivision(group);
                 if (division.getInfo().getLifeCycleState().isRunning()) {
-                    ((RatisStateMachine) division.getStateMachine()).group().replaceParts();
+                    ((RatisStateMachine) division.getStateMachine()).group().installWorkarounds();
                 }
             } catch (IOException | RuntimeException opening) {
-                // If they cannot be replaced at all, the node stops when the group has a leader.
+                // If the workarounds cannot be installed at all, the node halts once the group has a leader.
                 LOG.debug("group {} is not open yet", group, opening);
             }
         }

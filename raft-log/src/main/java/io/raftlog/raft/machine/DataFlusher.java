@@ -13,14 +13,14 @@ import java.util.function.LongSupplier;
  */
 final class DataFlusher {
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
-    /** Average duration of a flush above which a second thread pays: several times the cost of waking one. */
-    private static final long WORTH_A_THREAD_NANOS = 1_000_000;
-    /** Flushes to measure first: a single one may have waited for a core. */
-    private static final int FLUSHES_TO_LEARN_FROM = 8;
+    /** The average flush duration above which a second thread is worthwhile: several times the cost of waking one. */
+    private static final long ASYNC_THRESHOLD_NANOS = 1_000_000;
+    /** The window of the moving average. A single flush may have waited for a core. */
+    private static final int AVERAGE_WINDOW = 8;
 
     private final Executor threads;
     private final LongSupplier nanoClock;
-    private long usualNanos;
+    private long averageNanos;
 
     DataFlusher(Executor threads, LongSupplier nanoClock) {
         this.threads = threads;
@@ -32,7 +32,7 @@ final class DataFlusher {
      *     exception is thrown
      */
     CompletableFuture<Void> run(Runnable flush) {
-        if (usualNanos < WORTH_A_THREAD_NANOS) {
+        if (averageNanos < ASYNC_THRESHOLD_NANOS) {
             timed(flush);
             return DONE;
         }
@@ -40,8 +40,8 @@ final class DataFlusher {
     }
 
     private void timed(Runnable flush) {
-        long begun = nanoClock.getAsLong();
+        long start = nanoClock.getAsLong();
         flush.run();
-        usualNanos += (nanoClock.getAsLong() - begun - usualNanos) / FLUSHES_TO_LEARN_FROM;
+        averageNanos += (nanoClock.getAsLong() - start - averageNanos) / AVERAGE_WINDOW;
     }
 }

@@ -9,27 +9,27 @@ import java.util.concurrent.TimeUnit;
 
 /** The threads that read and force the data of entries, for all groups of a node. */
 public final class DataThreads {
-    private static final int READING = 2;
+    private static final int READ_THREADS = 2;
     /** More threads would only wait for the same disk. */
-    private static final int FORCING = 16;
+    private static final int FORCE_THREADS = 16;
 
     private DataThreads() {}
 
     /** Reads for lagging followers are queued, so that they do not slow the disk for all others. */
     public static ExecutorService reading() {
-        return Executors.newFixedThreadPool(READING, DaemonThreads.named("follower-reads"));
+        return Executors.newFixedThreadPool(READ_THREADS, DaemonThreads.named("follower-reads"));
     }
 
     /** Never waits for a free thread: if all are busy, the caller forces its data itself. */
     public static ExecutorService forcing() {
         var threads = new ThreadPoolExecutor(
-                FORCING,
-                FORCING,
+                FORCE_THREADS,
+                FORCE_THREADS,
                 0,
                 TimeUnit.SECONDS,
                 new SynchronousQueue<>(),
                 DaemonThreads.named("entry-data"),
-                // Also after the node has closed: the thread that waits for the flush must get a result.
+                // Unlike CallerRunsPolicy this also runs after shutdown, because the log thread waits for the result.
                 (flush, busy) -> flush.run());
         // Starting threads is slow while a hundred groups elect their leaders.
         threads.prestartAllCoreThreads();

@@ -24,10 +24,10 @@ final class GroupDirectory {
     }
 
     /** Ratis may have just created the directories; syncs them up to the parent of all groups. */
-    static GroupDirectory open(RaftStorageDirectory made) throws IOException {
+    static GroupDirectory open(RaftStorageDirectory storage) throws IOException {
         var disk = new LocalDisk();
-        Path root = made.getRoot().toPath();
-        Path current = made.getCurrentDir().toPath();
+        Path root = storage.getRoot().toPath();
+        Path current = storage.getCurrentDir().toPath();
         disk.createDirectories(current);
         disk.createDirectories(root);
         var synced = new SyncedDirectory(disk, current);
@@ -60,7 +60,7 @@ final class GroupDirectory {
      * backed up.
      */
     void membersWritten(RaftConfigurationProto members) throws IOException {
-        if (!votes.names(members)) {
+        if (!votes.hasMembers(members)) {
             settleVotes();
         }
     }

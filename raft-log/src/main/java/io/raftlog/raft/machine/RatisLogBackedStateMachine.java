@@ -39,7 +39,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
      * Shared by all state machines of a node.
      *
      * @param reads runs disk reads for lagging followers
-     * @param forces runs flushes beside the groups' log threads
+     * @param forces runs flushes in parallel with the groups' log threads
      * @param unreplicated bytes kept in memory
      */
     public record Shared(Executor reads, Executor forces, AtomicLong unreplicated) {}
@@ -79,7 +79,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
         if (!machine.admits(term, command)) {
             throw new StateMachineException("not admitted in term " + term, null, false);
         }
-        appends(Objects.requireNonNull(transaction.getStateMachineLogEntry()));
+        beforeAppend(Objects.requireNonNull(transaction.getStateMachineLogEntry()));
         return transaction;
     }
 
@@ -90,7 +90,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     @Override
     public TransactionContext startTransaction(LogEntryProto entry, RaftPeerRole role) {
         if (entry.getIndex() == group().nextIndex()) {
-            appends(entry.getStateMachineLogEntry());
+            beforeAppend(entry.getStateMachineLogEntry());
         }
         return super.startTransaction(entry, role);
     }
@@ -99,7 +99,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
      * Called under the log's lock before an entry is appended. Starts a new file if the data of the open one would
      * otherwise be kept for too long.
      */
-    private void appends(StateMachineLogEntryProto entry) {
+    private void beforeAppend(StateMachineLogEntryProto entry) {
         int data = entry.getStateMachineEntry().getStateMachineData().size();
         if (dataInFile >= segmentDataBytes || (data == 0 && machine.beginsLogFile(Bytes.buffer(entry.getLogData())))) {
             group().endLogFile();
@@ -115,7 +115,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
                 .size();
         if (size > machine.maxDataBytes()) {
             throw new StateMachineException(
-                    "data of " + size + " bytes; " + machine.maxDataBytes() + " are the most", null, false);
+                    "data of " + size + " bytes; " + machine.maxDataBytes() + " is the limit", null, false);
         }
     }
 
@@ -156,7 +156,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
 
     /** Releases memory also in groups where nothing is applied any more: a node may lead many of them. */
     @Override
-    void looked() {
+    void onPeriodicCheck() {
         if (!recent.isEmpty() && group().isRunning()) {
             recent.release(sentToAll(getLastAppliedTermIndex().getIndex()));
         }
@@ -191,14 +191,14 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     }
 
     /**
-     * If an entry is damaged, the future never completes: the sender goes on with heartbeats and asks again. After an
-     * exception Ratis would blame the Raft log and restart that follower's sender at once, in a tight loop.
+     * If an entry is damaged, the future never completes: the appender continues with heartbeats and retries the read.
+     * After an exception Ratis would blame the Raft log and restart that follower's sender at once, in a tight loop.
      */
     private void readFromFiles(LogEntryProto entry, CompletableFuture<ByteString> fromDisk) throws IOException {
         try {
             fromDisk.complete(fromFiles(entry));
         } catch (DamagedEntryException e) {
-            // A sender of a deposed leader may still ask for an entry that was truncated.
+            // The appender of a deposed leader may still read an entry that was truncated.
             if (group().holds(TermIndex.valueOf(entry))) {
                 machine.damaged(String.valueOf(e.getMessage()));
             }
@@ -214,7 +214,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     /** Contrary to Ratis' Javadoc, {@code index} is the first entry to remove. */
     @Override
     public CompletableFuture<Void> truncate(long index) {
-        // The state machine first: the result of a flush that starts after the next line must include the truncation.
+        // Truncate the state machine first: a flush that starts after the next line must include the truncation.
         orHalt("truncation from entry " + index, () -> machine.truncate(index));
         recent.truncate(index);
         return DONE;

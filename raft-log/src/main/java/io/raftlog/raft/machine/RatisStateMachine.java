@@ -61,10 +61,10 @@ public class RatisStateMachine extends BaseStateMachine {
     private final BooleanSupplier closingExpected;
     private final Checkpointer checkpointer;
     private final IntSupplier clusterLevel;
-    private final LongConsumer look = this::look;
+    private final LongConsumer check = this::check;
     private final DurableMark mark;
     private @Nullable RatisGroup group;
-    private Runnable forgetTimer = () -> {};
+    private Runnable unregisterTimer = () -> {};
     private volatile @Nullable GroupCheckpoints checkpoints;
     /** Empty until the group is open. */
     private volatile Optional<GroupDirectory> directory = Optional.empty();
@@ -75,7 +75,7 @@ public class RatisStateMachine extends BaseStateMachine {
 
     /**
      * @param mark follows the applied entries; closed with the group
-     * @param closingExpected whether this group, or the host, was asked to close
+     * @param closingExpected whether this group, or the host, is being closed on purpose
      */
     public RatisStateMachine(
             ReplicatedStateMachine machine,
@@ -99,23 +99,23 @@ public class RatisStateMachine extends BaseStateMachine {
         getLifeCycle().transition(LifeCycle.State.STARTING);
         var opened = new RatisGroup(server, groupId, clusterLevel);
         group = opened;
-        forgetTimer = ListenerTimers.opened(RaftGroupMemberId.valueOf(server.getId(), groupId), opened::isListener);
+        unregisterTimer = ListenerTimers.opened(RaftGroupMemberId.valueOf(server.getId(), groupId), opened::isListener);
         machine.opened(opened);
-        GroupCheckpoints begun = checkpointer.of(
+        GroupCheckpoints started = checkpointer.of(
                 machine, opened, storage.getStorageDir().getCurrentDir().toPath());
-        setLastAppliedTermIndex(begun.begin(checkpointer.staggered(opened)));
-        checkpoints = begun;
-        checkpointer.add(look);
+        setLastAppliedTermIndex(started.begin(checkpointer.staggered(opened)));
+        checkpoints = started;
+        checkpointer.add(check);
         GroupProperties.opening(machine.maxCommandBytes());
         getLifeCycle().transition(LifeCycle.State.RUNNING);
     }
 
-    private void look(long nowNanos) {
+    private void check(long nowNanos) {
         GroupCheckpoints open = checkpoints;
         if (open != null) {
             try {
-                orHalt("look at what is in memory", this::looked);
-                orHalt("checkpoint", () -> open.look(nowNanos));
+                orHalt("release of cached entry data", this::onPeriodicCheck);
+                orHalt("checkpoint", () -> open.check(nowNanos));
             } catch (IllegalStateException closing) {
                 // Either the process halts or the group is closing: orHalt has decided which.
             }
@@ -123,8 +123,8 @@ public class RatisStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Tells Ratis where to start applying, and the last index of a log without entries. It names no files: Ratis cannot
-     * send a snapshot to a follower that lags behind the Raft log.
+     * Gives Ratis the index to start applying after, and the last index of a log without entries. It names no files:
+     * Ratis cannot send a snapshot to a follower that lags behind the Raft log.
      */
     @Override
     public @Nullable SnapshotInfo getLatestSnapshot() {
@@ -159,7 +159,7 @@ public class RatisStateMachine extends BaseStateMachine {
     /** Called by the apply thread. Each term of a leader begins with such an entry. */
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
-        orHalt("replacing parts of Ratis", group()::replaceParts);
+        orHalt("installing the workarounds for Ratis", group()::installWorkarounds);
         directory.ifPresent(known -> orHalt("making the members durable", () -> known.membersWritten(members)));
     }
 
@@ -177,15 +177,15 @@ public class RatisStateMachine extends BaseStateMachine {
     }
 
     /** Runs one of our callbacks; any exception is a broken invariant and halts the process. */
-    final void orHalt(String doing, Callback callback) {
+    final void orHalt(String operation, Callback callback) {
         try {
             callback.run();
         } catch (Throwable e) {
             // A read or flush may fail because the group closes; that is no broken invariant.
             if (!closingExpected.getAsBoolean()) {
-                failStop.halt(groupUuid(), doing + " failed", e);
+                failStop.halt(groupUuid(), operation + " failed", e);
             }
-            throw new IllegalStateException(doing + " failed", e);
+            throw new IllegalStateException(operation + " failed", e);
         }
     }
 
@@ -208,7 +208,7 @@ public class RatisStateMachine extends BaseStateMachine {
                 .size();
         if (size > machine.maxCommandBytes()) {
             throw new StateMachineException(
-                    "a command of " + size + " bytes; " + machine.maxCommandBytes() + " are the most", null, false);
+                    "a command of " + size + " bytes; " + machine.maxCommandBytes() + " is the limit", null, false);
         }
         // After an election that was overtaken, Ratis may raise the term while this replica leads: it must then step
         // down.
@@ -225,7 +225,7 @@ public class RatisStateMachine extends BaseStateMachine {
         ByteString command = entry.getStateMachineLogEntry().getLogData();
         var reply = new CompletableFuture<Message>();
         orHalt("apply of entry " + entry.getIndex(), () -> {
-            var answer = apply(new EntryPosition(entry.getTerm(), entry.getIndex()), Bytes.buffer(command));
+            var result = apply(new EntryPosition(entry.getTerm(), entry.getIndex()), Bytes.buffer(command));
             updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
             mark.advance(new EntryPosition(entry.getTerm(), entry.getIndex()));
             applied(entry.getIndex());
@@ -233,7 +233,7 @@ public class RatisStateMachine extends BaseStateMachine {
             if (open != null) {
                 open.applied(command.size());
             }
-            reply.complete(Message.valueOf(Bytes.share(answer)));
+            reply.complete(Message.valueOf(Bytes.share(result)));
         });
         return reply;
     }
@@ -250,7 +250,7 @@ public class RatisStateMachine extends BaseStateMachine {
     void applied(long index) {}
 
     /** Called several times a second on a thread that all groups share, even if nothing is applied. */
-    void looked() {}
+    void onPeriodicCheck() {}
 
     @Override
     public CompletableFuture<Message> query(Message request) {
@@ -264,17 +264,18 @@ public class RatisStateMachine extends BaseStateMachine {
     /**
      * The leader's Raft log begins after the entries that this replica needs. Ratis calls this repeatedly and forgets
      * the request once it is answered, so an incomplete seed is reported as unavailable. (With an incomplete future
-     * Ratis would remember the first requested index, and hang if a new leader asked for a lower one.)
+     * Ratis would remember the first requested index, and hang if a new leader needed a lower one.)
      */
     @Override
     public CompletableFuture<TermIndex> notifyInstallSnapshotFromLeader(RoleInfoProto role, TermIndex firstInLog) {
-        var answer = new CompletableFuture<TermIndex>();
-        orHalt("preparing a seed", () -> answer.complete(requestSeed(firstInLog).orElse(null)));
-        return answer;
+        var result = new CompletableFuture<TermIndex>();
+        orHalt("preparing a seed", () -> result.complete(requestSeed(firstInLog).orElse(null)));
+        return result;
     }
 
     /**
-     * Ratis calls this right after it was told of a complete seed, on the same thread; nothing is appended in between.
+     * Ratis calls this right after a complete seed was reported to it, on the same thread; nothing is appended in
+     * between.
      */
     @Override
     public void pause() {
@@ -365,7 +366,7 @@ public class RatisStateMachine extends BaseStateMachine {
     @Override
     public void close() throws IOException {
         super.close();
-        if (!closingExpected.getAsBoolean() && !group().wasToldToLeave()) {
+        if (!closingExpected.getAsBoolean() && !group().wasRemoved()) {
             failStop.halt(
                     groupUuid(),
                     "Ratis closed a group unexpectedly",
@@ -373,8 +374,8 @@ public class RatisStateMachine extends BaseStateMachine {
                             "it does so after an error, see the log lines before, and after a pause of"
                                     + " the whole process for more than a minute"));
         }
-        forgetTimer.run();
-        checkpointer.remove(look);
+        unregisterTimer.run();
+        checkpointer.remove(check);
         GroupCheckpoints open = checkpoints;
         if (open != null) {
             group().closes();

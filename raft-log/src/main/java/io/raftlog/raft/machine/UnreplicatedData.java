@@ -7,13 +7,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The data of the newest entries, in memory: those that may not be on disk yet, and those that a follower has not
- * received yet. Ratis may ask for an entry's data as soon as it is appended, so the data must be here by then.
+ * received yet. Ratis may read an entry's data as soon as it is appended, so the data must be here by then.
  *
  * <p>Thread-safe. Never waits for a disk under its lock, because truncation calls it under the Raft log's lock.
  */
 final class UnreplicatedData {
     private final ConcurrentSkipListMap<Long, ByteString> byIndex = new ConcurrentSkipListMap<>();
-    private final AtomicLong heldByAll;
+    private final AtomicLong totalBytes;
     private final long maxBytes;
     /** Last index whose data, as in the Raft log now, is on this node's disk. Guarded by this, as is the next. */
     private long onDisk = -1;
@@ -21,20 +21,20 @@ final class UnreplicatedData {
     private long truncations;
 
     /**
-     * @param heldByAll bytes kept by all groups of this node
+     * @param totalBytes bytes kept by all groups of this node
      * @param maxBytes limit for that; above it data that is on disk is released, even if it must be read again for a
      *     slow follower
      */
-    UnreplicatedData(AtomicLong heldByAll, long maxBytes) {
-        this.heldByAll = heldByAll;
+    UnreplicatedData(AtomicLong totalBytes, long maxBytes) {
+        this.totalBytes = totalBytes;
         this.maxBytes = maxBytes;
     }
 
     void put(long index, ByteString data) {
-        heldByAll.addAndGet(data.size());
+        totalBytes.addAndGet(data.size());
         ByteString replaced = byIndex.put(index, data);
         if (replaced != null) {
-            heldByAll.addAndGet(-replaced.size());
+            totalBytes.addAndGet(-replaced.size());
         }
     }
 
@@ -50,7 +50,7 @@ final class UnreplicatedData {
 
     /** Whether all groups of this node together are above the limit. */
     boolean isBeyondLimit() {
-        return heldByAll.get() > maxBytes;
+        return totalBytes.get() > maxBytes;
     }
 
     /** Number of truncations so far. Read it before a flush starts, see {@link #flushed}. */
@@ -97,7 +97,7 @@ final class UnreplicatedData {
     private void remove(long index) {
         ByteString removed = byIndex.remove(index);
         if (removed != null) {
-            heldByAll.addAndGet(-removed.size());
+            totalBytes.addAndGet(-removed.size());
         }
     }
 }

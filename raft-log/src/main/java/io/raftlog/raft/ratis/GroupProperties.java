@@ -16,14 +16,14 @@ import org.apache.ratis.util.TimeDuration;
  *
  * <p>Ratis 3.3.0 allocates a direct buffer for each group, through which entries pass on their way to the Raft log, and
  * requires it to fit the longest entry with its data: 2 MiB for each partition, most of the memory of a node with a
- * hundred. But a partition's data never passes through it. So the buffer is as long as the group's longest command. The
- * code that allocates it gets that as the longest entry, and all other code gets the real limit.
+ * hundred. But a partition's data never passes through it. So the buffer is as long as the group's longest command.
+ * Only the code that allocates it sees that as the entry limit, and all other code gets the real limit.
  *
  * <p>Thread-safe.
  */
 public final class GroupProperties extends RaftProperties {
     /** Nearly the longest time that Ratis can sleep. */
-    private static final TimeDuration WEEKS = TimeDuration.valueOf(20, TimeUnit.DAYS);
+    private static final TimeDuration LISTENER_TIMEOUT = TimeDuration.valueOf(20, TimeUnit.DAYS);
 
     private static final Set<String> FIRST_TIMEOUTS = Set.of(
             RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MIN_KEY,
@@ -34,41 +34,41 @@ public final class GroupProperties extends RaftProperties {
     /** Upper limit of what Ratis adds to a command: its position and the request. */
     public static final int ENTRY_OVERHEAD_BYTES = 4 << 10;
 
-    /** Longest command of the group that the current thread is opening. */
-    private static final ThreadLocal<Integer> LONGEST = new ThreadLocal<>();
-    /** Size of the buffer that the current thread is allocating: Ratis asks for its lower bound next. */
-    private static final ThreadLocal<SizeInBytes> MADE = new ThreadLocal<>();
+    /** Size of the largest command of the group that the current thread is opening. */
+    private static final ThreadLocal<Integer> MAX_COMMAND = new ThreadLocal<>();
+    /** Size of the buffer that the current thread is allocating: Ratis reads its lower bound next. */
+    private static final ThreadLocal<SizeInBytes> BUFFER_SIZE = new ThreadLocal<>();
 
     /**
      * Call this before Ratis opens the Raft log of a group on the same thread, which it does right after it has
      * initialized the state machine.
      */
     public static void opening(int maxCommandBytes) {
-        LONGEST.set(maxCommandBytes);
+        MAX_COMMAND.set(maxCommandBytes);
     }
 
-    /** Election timers call this before each sleep. A listener's timer always asks for the first timeout. */
+    /** Election timers call this before each sleep. A listener's timer always reads the first timeout. */
     @Override
     public TimeDuration getTimeDuration(String name, TimeDuration defaultValue, TimeUnit defaultUnit) {
-        return FIRST_TIMEOUTS.contains(name) && ListenerTimers.isOne()
-                ? WEEKS
+        return FIRST_TIMEOUTS.contains(name) && ListenerTimers.isListenerTimer()
+                ? LISTENER_TIMEOUT
                 : super.getTimeDuration(name, defaultValue, defaultUnit);
     }
 
     @Override
     public SizeInBytes getSizeInBytes(String name, SizeInBytes defaultValue) {
         if (name.equals(RaftServerConfigKeys.Log.WRITE_BUFFER_SIZE_KEY)) {
-            Integer longest = LONGEST.get();
-            LONGEST.remove();
+            Integer maxCommand = MAX_COMMAND.get();
+            MAX_COMMAND.remove();
             SizeInBytes buffer = SizeInBytes.valueOf(
-                    (longest == null ? RaftGroupHandle.MAX_COMMAND_BYTES : longest) + ENTRY_OVERHEAD_BYTES);
-            MADE.set(buffer);
+                    (maxCommand == null ? RaftGroupHandle.MAX_COMMAND_BYTES : maxCommand) + ENTRY_OVERHEAD_BYTES);
+            BUFFER_SIZE.set(buffer);
             return buffer;
         }
-        SizeInBytes made = MADE.get();
-        MADE.remove();
-        return made != null && name.equals(RaftServerConfigKeys.Log.Appender.BUFFER_BYTE_LIMIT_KEY)
-                ? SizeInBytes.valueOf(made.getSize() - FRAME_BYTES)
+        SizeInBytes allocated = BUFFER_SIZE.get();
+        BUFFER_SIZE.remove();
+        return allocated != null && name.equals(RaftServerConfigKeys.Log.Appender.BUFFER_BYTE_LIMIT_KEY)
+                ? SizeInBytes.valueOf(allocated.getSize() - FRAME_BYTES)
                 : super.getSizeInBytes(name, defaultValue);
     }
 }

@@ -41,9 +41,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * <p>Thread-safe.
  */
 public final class ProposalRouter {
-    private static final long RETRY_PAUSE_MS = 50;
-    /** A slower member may be paused or unreachable, so the next one is tried. A command may thus be proposed twice. */
-    private static final Duration ATTEMPT = Duration.ofSeconds(3);
+    private static final long RETRY_BACKOFF_MS = 50;
+    /** The timeout of one attempt, after which the next member is tried. A command may thus be proposed twice. */
+    private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(3);
 
     private static final int GROUP_ID_BYTES = 2 * Long.BYTES;
 
@@ -69,23 +69,23 @@ public final class ProposalRouter {
     public CompletableFuture<ByteBuffer> submit(
             UUID groupId, List<RaftMember> members, ByteBuffer command, Duration timeout) {
         long deadline = System.nanoTime() + timeout.toNanos();
-        var routed = new Routed(groupId, members, command, deadline);
+        var submission = new Submission(groupId, members, command, deadline);
         int leader = lastLeaders.getOrDefault(groupId, 0);
-        routed.ask(members.stream()
+        submission.send(members.stream()
                 .filter(member -> member.nodeId() == leader)
                 .findFirst()
-                .orElseGet(() -> routed.member(0)));
-        return routed.result.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
+                .orElseGet(() -> submission.member(0)));
+        return submission.result.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Handles a command that another node has forwarded. */
-    public CompletableFuture<ByteString> answer(ByteString proposal) {
+    public CompletableFuture<ByteString> handle(ByteString proposal) {
         ByteBuffer bytes = proposal.asReadOnlyByteBuffer();
         if (bytes.remaining() < GROUP_ID_BYTES) {
             return CompletableFuture.failedFuture(new IOException("a proposal of " + bytes.remaining() + " bytes"));
         }
         return proposeHere(new UUID(bytes.getLong(), bytes.getLong()), bytes.slice())
-                .thenApply(ProposalAnswer::encode);
+                .thenApply(ProposalResponse::encode);
     }
 
     public void close() {
@@ -93,7 +93,7 @@ public final class ProposalRouter {
         retries.shutdownNow();
     }
 
-    private CompletableFuture<ProposalAnswer> proposeHere(UUID groupId, ByteBuffer command) {
+    private CompletableFuture<ProposalResponse> proposeHere(UUID groupId, ByteBuffer command) {
         var proposed = new Proposed(Bytes.share(command));
         try {
             RaftGroupId group = RaftGroupId.valueOf(groupId);
@@ -107,13 +107,13 @@ public final class ProposalRouter {
                     .build();
             return ((RaftClientAsynchronousProtocol) server.get().getDivision(group))
                     .submitClientRequestAsync(request)
-                    .thenApply(reply -> answerOf(reply, proposed));
+                    .thenApply(reply -> responseOf(reply, proposed));
         } catch (IOException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
     }
 
-    /** Remembers whether it was read: before that, it cannot be in the Raft log. */
+    /** A command that records whether Ratis has read it. Before that it cannot be in the Raft log. */
     private static final class Proposed implements Message {
         private final ByteString command;
         private volatile boolean read;
@@ -129,25 +129,25 @@ public final class ProposalRouter {
         }
     }
 
-    private static ProposalAnswer answerOf(RaftClientReply reply, Proposed proposed) {
+    private static ProposalResponse responseOf(RaftClientReply reply, Proposed proposed) {
         if (reply.isSuccess()) {
-            return new ProposalAnswer.Applied(Bytes.buffer(reply.getMessage().getContent()));
+            return new ProposalResponse.Applied(Bytes.buffer(reply.getMessage().getContent()));
         }
-        // A leader that steps down gives this answer for commands in its log, too.
+        // A leader that steps down also returns this for commands that are already in its log.
         if (reply.getException() instanceof NotLeaderException notLeader && !proposed.read) {
             RaftPeer suggested = notLeader.getSuggestedLeader();
             return suggested == null
-                    ? new ProposalAnswer.NotLeader(0, "")
-                    : new ProposalAnswer.NotLeader(PeerIds.nodeId(suggested.getId()), suggested.getAddress());
+                    ? new ProposalResponse.NotLeader(0, "")
+                    : new ProposalResponse.NotLeader(PeerIds.nodeId(suggested.getId()), suggested.getAddress());
         }
         if (reply.getException() instanceof StateMachineException) {
-            return new ProposalAnswer.Rejected();
+            return new ProposalResponse.Rejected();
         }
         throw new CompletionException(reply.getException());
     }
 
-    /** One command that is looking for the leader. */
-    private final class Routed {
+    /** The attempts to deliver one command to the leader. */
+    private final class Submission {
         private final UUID groupId;
         private final List<RaftMember> members;
         private final ByteBuffer command;
@@ -155,10 +155,10 @@ public final class ProposalRouter {
         private final CompletableFuture<ByteBuffer> result = new CompletableFuture<>();
         /** Leader hints followed in a row without a pause; limited, because members may disagree. */
         private int hintsFollowed;
-        /** Whether an attempt ended without a clear answer. */
+        /** Whether an attempt ended with an unknown outcome. */
         private volatile boolean maybeAppended;
 
-        Routed(UUID groupId, List<RaftMember> members, ByteBuffer command, long deadlineNanos) {
+        Submission(UUID groupId, List<RaftMember> members, ByteBuffer command, long deadlineNanos) {
             this.groupId = groupId;
             this.members = members;
             this.command = command;
@@ -169,22 +169,24 @@ public final class ProposalRouter {
             return members.get(Math.floorMod(index, members.size()));
         }
 
-        void ask(RaftMember member) {
+        void send(RaftMember member) {
             if (closed) {
                 result.completeExceptionally(new IllegalStateException("the Raft host is closed"));
                 return;
             }
-            attempt(member).orTimeout(ATTEMPT.toMillis(), TimeUnit.MILLISECONDS).whenComplete((answer, failure) -> {
-                if (failure != null) {
-                    maybeAppended = true;
-                    askLater(member(members.indexOf(member) + 1), failure);
-                } else {
-                    take(answer, member);
-                }
-            });
+            attempt(member)
+                    .orTimeout(ATTEMPT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    .whenComplete((response, failure) -> {
+                        if (failure != null) {
+                            maybeAppended = true;
+                            retry(member(members.indexOf(member) + 1), failure);
+                        } else {
+                            onResponse(response, member);
+                        }
+                    });
         }
 
-        private CompletableFuture<ProposalAnswer> attempt(RaftMember member) {
+        private CompletableFuture<ProposalResponse> attempt(RaftMember member) {
             if (PeerIds.of(member.nodeId()).equals(server.get().getId())) {
                 return proposeHere(groupId, command.duplicate());
             }
@@ -195,14 +197,14 @@ public final class ProposalRouter {
                     .flip();
             return ((PeerTransport) server.get().getServerRpc())
                     .propose(PeerIds.peer(member), Bytes.share(proposal))
-                    .thenApply(ProposalAnswer::decode);
+                    .thenApply(ProposalResponse::decode);
         }
 
-        private void take(ProposalAnswer answer, RaftMember member) {
-            if (answer instanceof ProposalAnswer.Applied applied) {
+        private void onResponse(ProposalResponse response, RaftMember member) {
+            if (response instanceof ProposalResponse.Applied applied) {
                 lastLeaders.put(groupId, member.nodeId());
                 result.complete(applied.reply());
-            } else if (answer instanceof ProposalAnswer.NotLeader notLeader) {
+            } else if (response instanceof ProposalResponse.NotLeader notLeader) {
                 follow(notLeader, member);
             } else if (maybeAppended) {
                 result.completeExceptionally(
@@ -212,30 +214,30 @@ public final class ProposalRouter {
             }
         }
 
-        private void follow(ProposalAnswer.NotLeader hint, RaftMember from) {
+        private void follow(ProposalResponse.NotLeader hint, RaftMember from) {
             RaftMember next = members.stream()
                     .filter(member -> member.nodeId() == hint.leaderId())
                     .findFirst()
-                    .or(() -> unheardOf(hint))
+                    .or(() -> hintedMember(hint))
                     .filter(member -> !member.equals(from))
                     .orElse(null);
             if (next != null && hintsFollowed++ < members.size()) {
-                goOn(next, 0);
+                schedule(next, 0);
             } else {
-                askLater(
+                retry(
                         next != null ? next : member(members.indexOf(from) + 1),
                         new IOException("node " + from.nodeId() + " does not lead group " + groupId));
             }
         }
 
         /** The leader in the hint, if it joined the group after the known members. */
-        private Optional<RaftMember> unheardOf(ProposalAnswer.NotLeader hint) {
+        private Optional<RaftMember> hintedMember(ProposalResponse.NotLeader hint) {
             return hint.leaderId() == 0 || hint.leaderAddress().isEmpty()
                     ? Optional.empty()
                     : Optional.of(new RaftMember(hint.leaderId(), NodeAddress.parse(hint.leaderAddress())));
         }
 
-        private void askLater(RaftMember next, Throwable reason) {
+        private void retry(RaftMember next, Throwable reason) {
             hintsFollowed = 0;
             if (result.isDone()) {
                 return;
@@ -245,12 +247,12 @@ public final class ProposalRouter {
                         new TimeoutException("no leader of group " + groupId + " took the command: " + reason));
                 return;
             }
-            goOn(next, RETRY_PAUSE_MS);
+            schedule(next, RETRY_BACKOFF_MS);
         }
 
-        private void goOn(RaftMember next, long afterMs) {
+        private void schedule(RaftMember next, long delayMs) {
             try {
-                retries.schedule(() -> ask(next), afterMs, TimeUnit.MILLISECONDS);
+                retries.schedule(() -> send(next), delayMs, TimeUnit.MILLISECONDS);
             } catch (RejectedExecutionException e) {
                 result.completeExceptionally(new IllegalStateException("the Raft host is closed", e));
             }

@@ -70,11 +70,10 @@ public final class RatisGroup implements RaftGroupHandle {
     }
 
     /**
-     * Replaces the parts of Ratis for which this project has {@link io.raftlog.raft.workaround workarounds}. Does
-     * nothing if they are replaced. Of two threads that did so at once, one would wait for signals that the other's part
-     * gets.
+     * Installs the {@link io.raftlog.raft.workaround workarounds} for this group. Idempotent. Synchronized, because
+     * with two concurrent calls a thread could wait on a signal object that was already replaced.
      */
-    public synchronized void replaceParts() throws IOException {
+    public synchronized void installWorkarounds() throws IOException {
         ApplySignal.replaceIn(division());
         ProposalPermits.replaceIn(division());
         SharedThreads.replaceIn(division(), transport().callThreads());
@@ -149,13 +148,13 @@ public final class RatisGroup implements RaftGroupHandle {
         return entry.equals(openDivision().getRaftLog().getTermIndex(entry.getIndex()));
     }
 
-    /** Whether the group may have closed because its leader told this node that it is no longer a member. */
-    public boolean wasToldToLeave() {
-        return wasToldToLeave(server, openDivision());
+    /** Whether the group may have closed because this node was removed from it. */
+    public boolean wasRemoved() {
+        return wasRemoved(server, openDivision());
     }
 
-    public static boolean wasToldToLeave(RaftServer server, RaftServer.Division division) {
-        // Ratis tells only candidates so. If the whole server closes, there is another reason.
+    public static boolean wasRemoved(RaftServer server, RaftServer.Division division) {
+        // Ratis notifies only candidates of their removal. If the whole server closes, the reason is another.
         return division.getInfo().isCandidate() && !server.getLifeCycleState().isClosingOrClosed();
     }
 

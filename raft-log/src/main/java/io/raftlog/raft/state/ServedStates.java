@@ -10,14 +10,13 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * States of this node's state machines that other nodes read in chunks. At most one is kept for each group and shared
- * by all readers, until one reader has reached its end or none has continued for a while. Later readers start with a
- * new one.
+ * Serves the states of this node's state machines in chunks. At most one state per group is cached and shared by all
+ * readers, until one reader has reached its end or it has been idle for a while.
  *
  * <p>Thread-safe.
  */
 final class ServedStates {
-    /** Creates the state of a group's state machine; empty if it has none to give. */
+    /** Serializes the state of a group's state machine; empty if it provides none. */
     @FunctionalInterface
     interface Source {
         ByteString stateOf(UUID groupId) throws IOException;
@@ -49,7 +48,7 @@ final class ServedStates {
         this.expiry = expiry;
     }
 
-    /** The requested chunk; if that state is not kept any more, the first chunk of one that is. */
+    /** The requested chunk. If that state is no longer cached, the first chunk of the current one. */
     StateChunk chunk(StateRequest request) throws IOException {
         UUID groupId = request.groupId();
         Cached cached = cache.computeIfAbsent(groupId, id -> new Cached());

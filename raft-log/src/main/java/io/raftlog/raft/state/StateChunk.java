@@ -7,10 +7,10 @@ import java.util.zip.CRC32C;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * A chunk of a state that is sent to another node, and how to tell whether all chunks are of the same state.
+ * A chunk of a state that is sent to another node. Its header identifies the state.
  *
  * <pre>
- *   the state's number 8 | its length 8 | CRC-32C of the whole state 4 | the chunk's bytes
+ *   state id 8 | state length 8 | CRC-32C of the whole state 4 | the chunk's bytes
  * </pre>
  *
  * <p>Immutable.
@@ -39,7 +39,7 @@ record StateChunk(long stateId, long totalBytes, int crc, ByteString bytes) {
 
     static StateChunk decode(ByteString encoded) throws IOException {
         if (encoded.size() < HEADER_BYTES) {
-            throw new IOException("a piece of a state is cut short: " + encoded.size() + " bytes");
+            throw new IOException("a state chunk is truncated: " + encoded.size() + " bytes");
         }
         ByteBuffer header = encoded.substring(0, HEADER_BYTES).asReadOnlyByteBuffer();
         var chunk =

@@ -7,8 +7,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a state from another node in chunks. If that node no longer has the state, it answers with the first chunk of a
- * newer one, and the download restarts.
+ * Reads a state from another node in chunks. If that node no longer has the state, it responds with the first chunk of
+ * a newer one, and the download restarts.
  *
  * <p>Confined to the thread that completes the latest request.
  */
@@ -19,7 +19,7 @@ final class StateDownload {
         CompletableFuture<ByteString> send(ByteString request);
     }
 
-    /** Restarts after which the download fails. */
+    /** The download fails after this many starts. */
     private static final int MAX_ATTEMPTS = 5;
 
     private final UUID groupId;
@@ -63,12 +63,12 @@ final class StateDownload {
         if (first == null || chunk.stateId() != first.stateId()) {
             restart(chunk);
         } else if (!chunk.isOfSameState(first)) {
-            throw new IOException("a chunk has the number of this state, but another size or CRC");
+            throw new IOException("a chunk has the id of this state, but another size or CRC");
         }
         received = received.concat(chunk.bytes());
         long missing = chunk.totalBytes() - received.size();
         if (missing < 0 || (missing > 0 && chunk.bytes().isEmpty())) {
-            throw new IOException("of a state of " + chunk.totalBytes() + " bytes came " + received.size());
+            throw new IOException("received " + received.size() + " bytes of a state of " + chunk.totalBytes());
         }
         if (missing > 0) {
             requestNext();

@@ -22,7 +22,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
  * Requests the state of a group's state machine from another node, see {@link ReplicatedStateMachine#stateBytes}, and
- * answers such requests.
+ * handles such requests.
  *
  * <p>Thread-safe.
  */

@@ -14,24 +14,24 @@ import org.apache.ratis.protocol.RaftPeerId;
  */
 final class AppendBudget {
     private final long maxBytes;
-    private final long maxBytesNobodyAwaits;
-    private final Map<RaftPeerId, AtomicLong> taken = new ConcurrentHashMap<>();
+    private final long maxCatchUpBytes;
+    private final Map<RaftPeerId, AtomicLong> inFlight = new ConcurrentHashMap<>();
 
-    /** @param maxBytesNobodyAwaits lower limit for entries that are already committed */
-    AppendBudget(long maxBytes, long maxBytesNobodyAwaits) {
+    /** @param maxCatchUpBytes lower limit for entries that are already committed */
+    AppendBudget(long maxBytes, long maxCatchUpBytes) {
         this.maxBytes = maxBytes;
-        this.maxBytesNobodyAwaits = maxBytesNobodyAwaits;
+        this.maxCatchUpBytes = maxCatchUpBytes;
     }
 
     /**
      * Reserves all of {@code bytes} or nothing. If nothing is reserved yet, more than the limit is allowed.
      *
-     * @param awaited false if a majority already has these entries: a lagging node must not delay new writes
+     * @param uncommitted false if the entries are already committed, because a lagging node must not delay new writes
      */
-    boolean tryTake(RaftPeerId peer, long bytes, boolean awaited) {
-        AtomicLong ofPeer = taken.computeIfAbsent(peer, id -> new AtomicLong());
-        long now = ofPeer.addAndGet(bytes);
-        if (now <= (awaited ? maxBytes : maxBytesNobodyAwaits) || now == bytes) {
+    boolean tryAcquire(RaftPeerId peer, long bytes, boolean uncommitted) {
+        AtomicLong ofPeer = inFlight.computeIfAbsent(peer, id -> new AtomicLong());
+        long total = ofPeer.addAndGet(bytes);
+        if (total <= (uncommitted ? maxBytes : maxCatchUpBytes) || total == bytes) {
             return true;
         }
         ofPeer.addAndGet(-bytes);
@@ -40,10 +40,10 @@ final class AppendBudget {
 
     /** Replaces a reserved estimate by the real size. */
     void correct(RaftPeerId peer, long estimate, long bytes) {
-        taken.computeIfAbsent(peer, id -> new AtomicLong()).addAndGet(bytes - estimate);
+        inFlight.computeIfAbsent(peer, id -> new AtomicLong()).addAndGet(bytes - estimate);
     }
 
-    void giveBack(RaftPeerId peer, long bytes) {
+    void release(RaftPeerId peer, long bytes) {
         correct(peer, bytes, 0);
     }
 }

@@ -11,18 +11,18 @@ import java.util.function.LongConsumer;
  * <p>Thread-safe.
  */
 final class AppendWindow {
-    /** Entries have up to 2 MiB each; with more in flight a failure only wastes more. */
-    private static final int MOST = 16;
+    /** Each request has up to 2 MiB. A larger window would only waste more after a failure. */
+    private static final int MAX_IN_FLIGHT = 16;
 
     static final long NONE = -1;
 
     private record Sent(long callId, long firstIndex) {}
 
     /** Requests of the present run, oldest first. */
-    private final ArrayDeque<Sent> unanswered = new ArrayDeque<>();
+    private final ArrayDeque<Sent> inFlight = new ArrayDeque<>();
 
     private long run;
-    private boolean logsMeet;
+    private boolean logsMatch;
     /** Runs that failed since the last reply. */
     private int failures;
 
@@ -31,20 +31,20 @@ final class AppendWindow {
     }
 
     synchronized boolean isEmpty() {
-        return unanswered.isEmpty();
+        return inFlight.isEmpty();
     }
 
     synchronized boolean isFull() {
-        return unanswered.size() >= (logsMeet ? MOST : 1);
+        return inFlight.size() >= (logsMatch ? MAX_IN_FLIGHT : 1);
     }
 
     /** Whether the follower has accepted everything it was sent, and nothing has failed since. */
-    synchronized boolean isAtRest() {
-        return logsMeet && unanswered.isEmpty() && failures == 0;
+    synchronized boolean isIdle() {
+        return logsMatch && inFlight.isEmpty() && failures == 0;
     }
 
     /**
-     * Adds a request, unless its run has ended.
+     * Adds a request, unless its run is over.
      *
      * @param moveNext advances the follower's next index past the request
      */
@@ -52,7 +52,7 @@ final class AppendWindow {
         if (ofRun != run) {
             return false;
         }
-        unanswered.add(new Sent(callId, firstIndex));
+        inFlight.add(new Sent(callId, firstIndex));
         moveNext.run();
         return true;
     }
@@ -60,13 +60,13 @@ final class AppendWindow {
     /** The follower has accepted a request's entries. */
     synchronized void accepted(long ofRun, long callId) {
         if (ofRun == run) {
-            unanswered.removeIf(sent -> sent.callId() == callId);
-            logsMeet = true;
+            inFlight.removeIf(sent -> sent.callId() == callId);
+            logsMatch = true;
         }
     }
 
     /** The follower has replied, with any result. Returns whether the last run had failed. */
-    synchronized boolean answered() {
+    synchronized boolean onReply() {
         boolean failed = failures > 0;
         failures = 0;
         return failed;
@@ -75,12 +75,12 @@ final class AppendWindow {
     /**
      * Ends a run after a failure.
      *
-     * @param sendAgainFrom gets the first index of the oldest unanswered request, or {@link #NONE}
+     * @param resendFrom gets the first index of the oldest request in flight, or {@link #NONE}
      * @return number of failed runs in a row; 0 if this run had already ended
      */
-    synchronized int fail(long endedRun, LongConsumer sendAgainFrom) {
-        Sent oldest = unanswered.peekFirst();
-        return end(endedRun, () -> sendAgainFrom.accept(oldest == null ? NONE : oldest.firstIndex())) ? ++failures : 0;
+    synchronized int fail(long endedRun, LongConsumer resendFrom) {
+        Sent oldest = inFlight.peekFirst();
+        return end(endedRun, () -> resendFrom.accept(oldest == null ? NONE : oldest.firstIndex())) ? ++failures : 0;
     }
 
     /** Like {@link #beginRun}, unless the run has already ended. */
@@ -96,7 +96,7 @@ final class AppendWindow {
     synchronized void beginRun(Runnable setNext) {
         setNext.run();
         run++;
-        logsMeet = false;
-        unanswered.clear();
+        logsMatch = false;
+        inFlight.clear();
     }
 }

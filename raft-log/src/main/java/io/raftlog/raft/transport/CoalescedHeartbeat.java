@@ -56,7 +56,8 @@ record CoalescedHeartbeat(RaftPeerId leader, List<Led> groups) {
         try {
             int idBytes = in.getInt();
             if (idBytes <= 0 || idBytes > in.remaining() || (in.remaining() - idBytes) % GROUP_BYTES != 0) {
-                throw new IOException("no heartbeat: " + bytes.size() + " bytes, of which " + idBytes + " for an id");
+                throw new IOException(
+                        "malformed heartbeat: " + bytes.size() + " bytes, of which " + idBytes + " for an id");
             }
             RaftPeerId leader = RaftPeerId.valueOf(bytes.substring(Integer.BYTES, Integer.BYTES + idBytes));
             in.position(Integer.BYTES + idBytes);
@@ -66,15 +67,15 @@ record CoalescedHeartbeat(RaftPeerId leader, List<Led> groups) {
             }
             return new CoalescedHeartbeat(leader, groups);
         } catch (BufferUnderflowException e) {
-            throw new IOException("no heartbeat: " + bytes.size() + " bytes", e);
+            throw new IOException("malformed heartbeat: " + bytes.size() + " bytes", e);
         }
     }
 
-    static ByteString answer(BitSet followed) {
+    static ByteString response(BitSet followed) {
         return ByteString.copyFrom(followed.toByteArray());
     }
 
-    static BitSet readAnswer(ByteString answer) {
-        return BitSet.valueOf(answer.asReadOnlyByteBuffer());
+    static BitSet readResponse(ByteString response) {
+        return BitSet.valueOf(response.asReadOnlyByteBuffer());
     }
 }

@@ -31,7 +31,7 @@ final class CoalescedHeartbeats {
         Led leadership();
 
         /** The follower has confirmed the heartbeat that was sent at that time. */
-        void confirmed(Timestamp saidAt);
+        void confirmed(Timestamp sentAt);
 
         /** From now on the sender must send its own heartbeats. */
         void notConfirmed();
@@ -73,27 +73,27 @@ final class CoalescedHeartbeats {
     }
 
     /** Until the next call of {@link #send} all senders must send their own heartbeats. */
-    void handBack() {
+    void disable() {
         senders.forEach(Sender::notConfirmed);
     }
 
     private final class Round {
-        private final List<Sender> spokenFor = new ArrayList<>();
+        private final List<Sender> members = new ArrayList<>();
         private final List<Led> groups = new ArrayList<>();
 
         void add(Sender sender, Led leadership) {
-            spokenFor.add(sender);
+            members.add(sender);
             groups.add(leadership);
         }
 
         void send(RaftPeerId to) {
-            Timestamp saidAt = Timestamp.currentTime();
+            Timestamp sentAt = Timestamp.currentTime();
             link.send(to, groups).whenComplete((confirmed, failure) -> {
-                for (int i = 0; i < spokenFor.size(); i++) {
+                for (int i = 0; i < members.size(); i++) {
                     if (failure == null && confirmed.get(i)) {
-                        spokenFor.get(i).confirmed(saidAt);
+                        members.get(i).confirmed(sentAt);
                     } else {
-                        spokenFor.get(i).notConfirmed();
+                        members.get(i).notConfirmed();
                     }
                 }
             });

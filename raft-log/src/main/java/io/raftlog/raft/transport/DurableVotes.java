@@ -5,7 +5,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 
 /**
- * Lets a vote leave this node only if it is durable and the only one in its term (Raft §5.2). Ratis ensures neither: it
+ * Allows a vote to be sent only if it is durable and the only one in its term (Raft §5.2). Ratis ensures neither: it
  * renames a new {@code raft-meta} into place even if writing it failed, and does not sync the directory. And a replica
  * that starts an election may vote for another one in the same term.
  *

@@ -23,15 +23,15 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  */
 record Frame(FrameKind kind, long call, Payload payload) {
     private static final int HEADER_BYTES = Byte.BYTES + Long.BYTES;
-    /** Above the longest message that is sent. */
+    /** Larger than the largest message that is sent. */
     static final int MAX_BYTES = 20 << 20;
 
     static final int MAX_PAYLOAD_BYTES = MAX_BYTES - HEADER_BYTES;
 
     /** Most frames are smaller, so their payload is read into one array. */
-    private static final int AT_ONCE_BYTES = 256 << 10;
+    private static final int INITIAL_BUFFER_BYTES = 256 << 10;
 
-    private static final long GROWTH = 4;
+    private static final long GROWTH_FACTOR = 4;
 
     /** Upper estimate of a frame's memory besides its payload. */
     private static final int OVERHEAD_BYTES = 256;
@@ -108,12 +108,12 @@ record Frame(FrameKind kind, long call, Payload payload) {
 
     /** Allocates memory as bytes arrive, not for the announced length, which a faulty sender could make up. */
     private static byte[] payload(DataInputStream in, int length) throws IOException {
-        byte[] payload = new byte[Math.min(length, AT_ONCE_BYTES)];
+        byte[] payload = new byte[Math.min(length, INITIAL_BUFFER_BYTES)];
         in.readFully(payload);
         while (payload.length < length) {
-            int held = payload.length;
-            payload = Arrays.copyOf(payload, (int) Math.min(length, held * GROWTH));
-            in.readFully(payload, held, payload.length - held);
+            int received = payload.length;
+            payload = Arrays.copyOf(payload, (int) Math.min(length, received * GROWTH_FACTOR));
+            in.readFully(payload, received, payload.length - received);
         }
         return payload;
     }

@@ -10,10 +10,10 @@ enum FrameKind {
     START_ELECTION(4),
     READ_INDEX(5),
     PROPOSE(6),
-    ASK_STATE(7),
-    LOOK(8),
+    FETCH_STATE(7),
+    PROBE(8),
     HEARTBEAT(9),
-    /** Asks which node this is. The first call on every connection. */
+    /** Requests the id of the receiving node. The first call on every connection. */
     IDENTIFY(10),
     /** The reply to a call. */
     REPLY(64),

@@ -16,16 +16,16 @@ import org.apache.ratis.protocol.RaftGroupId;
  * last and remove the new leader's entries. Snapshot installations write the file with the group's members, also
  * without a lock.
  *
- * <p>If a candidate hears from a leader, it waits for its own election to stop, and that waits for replies of other
- * nodes. If the thread that reads a connection did this, the replies would queue behind it. Two nodes with many groups
- * could then block each other's elections for ever.
+ * <p>If a candidate receives an append from a leader, it waits for its own election to stop, and that waits for replies
+ * of other nodes. If the thread that reads a connection did this, the replies would queue behind it. Two nodes with
+ * many groups could then block each other's elections forever.
  *
  * <p>Thread-safe.
  */
 final class GroupCallQueues {
     private final Executor executor;
     /**
-     * The last unfinished call of each group. It counts as finished once it is queued in Ratis, even if not answered.
+     * The last unfinished call of each group. It counts as finished once it is queued in Ratis, even before its reply.
      */
     private final Map<RaftGroupId, CompletableFuture<?>> last = new ConcurrentHashMap<>();
 
@@ -38,7 +38,7 @@ final class GroupCallQueues {
      *
      * @param call must not block; may fail
      */
-    <T> CompletableFuture<T> addAtOnce(RaftGroupId group, Supplier<CompletableFuture<T>> call) {
+    <T> CompletableFuture<T> runOrEnqueue(RaftGroupId group, Supplier<CompletableFuture<T>> call) {
         CompletableFuture<?> handled = new CompletableFuture<>();
         if (last.putIfAbsent(group, handled) != null) {
             return add(group, call);
@@ -58,8 +58,8 @@ final class GroupCallQueues {
     <T> CompletableFuture<T> add(RaftGroupId group, Supplier<CompletableFuture<T>> call) {
         CompletableFuture<CompletableFuture<T>> handled = new CompletableFuture<>();
         CompletableFuture<?> before = last.put(group, handled);
-        CompletableFuture<?> turn = before == null ? CompletableFuture.completedFuture(null) : before;
-        turn.handleAsync((result, failure) -> call.get(), executor).whenComplete((reply, failure) -> {
+        CompletableFuture<?> previous = before == null ? CompletableFuture.completedFuture(null) : before;
+        previous.handleAsync((result, failure) -> call.get(), executor).whenComplete((reply, failure) -> {
             last.remove(group, handled);
             if (failure == null) {
                 handled.complete(reply);

@@ -10,7 +10,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** What a node has of a Raft group; its number is on the wire. */
 public enum GroupPresence {
-    /** None, or it is still being opened. */
+    /** The node has no replica, or is still opening it. */
     ABSENT(0),
     /** The group is open, and its Raft log has never had an entry. */
     EMPTY(1),
@@ -26,20 +26,20 @@ public enum GroupPresence {
         this.id = (byte) id;
     }
 
-    static ByteString ask(UUID groupId) {
+    static ByteString request(UUID groupId) {
         return ByteString.copyFrom(ByteBuffer.allocate(GROUP_ID_BYTES)
                 .putLong(groupId.getMostSignificantBits())
                 .putLong(groupId.getLeastSignificantBits())
                 .flip());
     }
 
-    static ByteString answer(RaftServer server, ByteString asked) throws IOException {
-        if (asked.size() != GROUP_ID_BYTES) {
-            throw new IOException("a group id of " + asked.size() + " bytes");
+    static ByteString response(RaftServer server, ByteString request) throws IOException {
+        if (request.size() != GROUP_ID_BYTES) {
+            throw new IOException("a group id of " + request.size() + " bytes");
         }
-        ByteBuffer id = asked.asReadOnlyByteBuffer();
-        GroupPresence look = at(server, RaftGroupId.valueOf(new UUID(id.getLong(), id.getLong())));
-        return ByteString.copyFrom(new byte[] {look.id});
+        ByteBuffer id = request.asReadOnlyByteBuffer();
+        GroupPresence presence = at(server, RaftGroupId.valueOf(new UUID(id.getLong(), id.getLong())));
+        return ByteString.copyFrom(new byte[] {presence.id});
     }
 
     private static GroupPresence at(RaftServer server, RaftGroupId groupId) {
@@ -64,12 +64,12 @@ public enum GroupPresence {
         return log.getLastEntryTermIndex() == null ? EMPTY : WRITTEN;
     }
 
-    static GroupPresence read(ByteString answer) throws IOException {
-        for (GroupPresence look : ALL) {
-            if (answer.size() == 1 && answer.byteAt(0) == look.id) {
-                return look;
+    static GroupPresence read(ByteString response) throws IOException {
+        for (GroupPresence presence : ALL) {
+            if (response.size() == 1 && response.byteAt(0) == presence.id) {
+                return presence;
             }
         }
-        throw new IOException("no answer to a question for a group: " + answer.size() + " bytes");
+        throw new IOException("malformed response to a probe: " + response.size() + " bytes");
     }
 }

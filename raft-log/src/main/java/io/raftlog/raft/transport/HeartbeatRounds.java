@@ -17,7 +17,7 @@ import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
- * What the leader of one group sends to its followers between the regular heartbeats.
+ * The extra heartbeats of one group's leader, which confirm its leadership and announce commits.
  *
  * <p>To confirm that it still leads (ReadIndex, Raft dissertation §6.4), a majority must accept a message that was sent
  * after the round began.
@@ -28,7 +28,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
  * <p>Thread-safe.
  */
 final class HeartbeatRounds {
-    private static final Duration LONGEST = Duration.ofSeconds(10);
+    private static final Duration ROUND_TIMEOUT = Duration.ofSeconds(10);
 
     private final Set<LogAppender> senders = new HashSet<>();
     private final List<Round> open = new ArrayList<>();
@@ -56,22 +56,22 @@ final class HeartbeatRounds {
      */
     CompletableFuture<Void> begin(RaftServer.Division division) {
         Round round = new Round(division);
-        List<LogAppender> asked;
+        List<LogAppender> current;
         synchronized (this) {
             if (round.hasMajority()) {
                 return CompletableFuture.completedFuture(null);
             }
-            asked = List.copyOf(senders);
-            asked.forEach(sender -> round.since.put(sender, sender.getCallId()));
+            current = List.copyOf(senders);
+            current.forEach(sender -> round.since.put(sender, sender.getCallId()));
             open.add(round);
         }
-        asked.forEach(LogAppender::triggerHeartbeat);
+        current.forEach(LogAppender::triggerHeartbeat);
         return round.done
-                .orTimeout(LONGEST.toMillis(), TimeUnit.MILLISECONDS)
+                .orTimeout(ROUND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .whenComplete((confirmed, failure) -> forget(round));
     }
 
-    /** Each sender tells its follower at once that entries up to this index, inclusive, are committed. */
+    /** Makes each appender notify its follower at once that entries up to this index, inclusive, are committed. */
     void announceCommit(long index) {
         List<LogAppender> all;
         synchronized (this) {
@@ -97,15 +97,15 @@ final class HeartbeatRounds {
 
     /** The leader stops sending to a follower: it has stepped down, or the members have changed. */
     void ended(LogAppender sender) {
-        List<Round> given;
+        List<Round> aborted;
         synchronized (this) {
             if (!senders.remove(sender)) {
                 return;
             }
-            given = List.copyOf(open);
+            aborted = List.copyOf(open);
             open.clear();
         }
-        given.forEach(round -> round.done.completeExceptionally(new IOException(
+        aborted.forEach(round -> round.done.completeExceptionally(new IOException(
                 "group " + sender.getServer().getMemberId().getGroupId() + " has another leader, or other members")));
     }
 

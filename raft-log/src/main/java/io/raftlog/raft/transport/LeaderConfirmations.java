@@ -10,22 +10,22 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Answers a coalesced heartbeat: tells the leader which of its groups follow it here, and resets their election timers.
- * Only a replica that knows this leader in this term counts as a follower. All others need a message from their group's
- * own sender, which can also send what they lack.
+ * Handles a coalesced heartbeat: reports which of its groups follow it here, and resets their election timers. Only a
+ * replica that knows this leader in this term counts as a follower. All others need a message from their group's own
+ * sender, which can also send what they lack.
  *
  * <p>Thread-safe.
  */
 final class LeaderConfirmations {
     private final RaftServer server;
     private final OpeningGroups opening;
-    private final Predicate<RaftServer.Division> putOffElection;
+    private final Predicate<RaftServer.Division> postponeElection;
 
-    /** @param putOffElection returns false if the replica is not a follower any more */
-    LeaderConfirmations(RaftServer server, OpeningGroups opening, Predicate<RaftServer.Division> putOffElection) {
+    /** @param postponeElection returns false if the replica is not a follower any more */
+    LeaderConfirmations(RaftServer server, OpeningGroups opening, Predicate<RaftServer.Division> postponeElection) {
         this.server = server;
         this.opening = opening;
-        this.putOffElection = putOffElection;
+        this.postponeElection = postponeElection;
     }
 
     BitSet confirm(CoalescedHeartbeat heartbeat) {
@@ -45,7 +45,7 @@ final class LeaderConfirmations {
             DivisionInfo info = replica.getInfo();
             return info.getCurrentTerm() == led.term()
                     && leader.equals(info.getLeaderId())
-                    && putOffElection.test(replica);
+                    && postponeElection.test(replica);
         } catch (IOException | IllegalStateException notOpen) {
             return false;
         }

@@ -45,14 +45,14 @@ final class PeerCalls implements PeerListener.Calls {
     private final StateHandler states;
     private final OpeningGroups opening;
     private final NewReplicaVotes newReplicas;
-    private final Executor slow;
+    private final Executor blockingExecutor;
     private final GroupCallQueues appends;
     private final GroupCallQueues installations;
     private final LeaderConfirmations leaders;
 
     /**
-     * @param slow runs calls that force data to disk or block: all except appends to followers, which only queue
-     *     entries. If it has no free thread, the call fails
+     * @param blockingExecutor runs the calls that may block, which are all except appends to followers, which only
+     *     queue entries. If it has no free thread, the call fails
      */
     PeerCalls(
             RaftServer server,
@@ -61,50 +61,50 @@ final class PeerCalls implements PeerListener.Calls {
             StateHandler states,
             OpeningGroups opening,
             NewReplicaVotes newReplicas,
-            Executor slow) {
+            Executor blockingExecutor) {
         this.server = server;
         this.proposals = proposals;
         this.votes = votes;
         this.states = states;
         this.opening = opening;
         this.newReplicas = newReplicas;
-        this.slow = slow;
-        this.appends = new GroupCallQueues(slow);
-        this.installations = new GroupCallQueues(slow);
-        this.leaders = new LeaderConfirmations(server, opening, ElectionTimers.ofThisRatis()::putOff);
+        this.blockingExecutor = blockingExecutor;
+        this.appends = new GroupCallQueues(blockingExecutor);
+        this.installations = new GroupCallQueues(blockingExecutor);
+        this.leaders = new LeaderConfirmations(server, opening, ElectionTimers.create()::postpone);
     }
 
     @Override
     public CompletableFuture<Frame.Payload> handle(FrameKind kind, ByteString payload) throws IOException {
         return switch (kind) {
             case APPEND -> {
-                AppendEntriesRequestProto append = parseApart(AppendEntriesRequestProto.parser(), payload);
+                AppendEntriesRequestProto append = parseCopying(AppendEntriesRequestProto.parser(), payload);
                 opening.check(append.getServerRequest());
                 yield reply(append(append));
             }
             case READ_INDEX -> reply(server.readIndexAsync(parse(ReadIndexRequestProto.parser(), payload)));
-            case VOTE -> later(() -> vote(parse(RequestVoteRequestProto.parser(), payload)));
+            case VOTE -> runBlocking(() -> vote(parse(RequestVoteRequestProto.parser(), payload)));
             case START_ELECTION ->
-                later(() -> {
-                    var stand = parse(StartLeaderElectionRequestProto.parser(), payload);
-                    opening.check(stand.getServerRequest());
-                    return server.startLeaderElection(stand);
+                runBlocking(() -> {
+                    var request = parse(StartLeaderElectionRequestProto.parser(), payload);
+                    opening.check(request.getServerRequest());
+                    return server.startLeaderElection(request);
                 });
             case INSTALL_SNAPSHOT -> reply(install(parse(InstallSnapshotRequestProto.parser(), payload)));
             case PROPOSE ->
-                CompletableFuture.supplyAsync(() -> proposals.propose(payload), slow)
+                CompletableFuture.supplyAsync(() -> proposals.propose(payload), blockingExecutor)
                         .thenCompose(reply -> reply)
                         .thenApply(Frame.Payload.Bytes::new);
-            case ASK_STATE ->
-                CompletableFuture.supplyAsync(() -> new Frame.Payload.Bytes(states.answer(payload)), slow);
-            case LOOK ->
-                CompletableFuture.completedFuture(new Frame.Payload.Bytes(GroupPresence.answer(server, payload)));
+            case FETCH_STATE ->
+                CompletableFuture.supplyAsync(() -> new Frame.Payload.Bytes(states.handle(payload)), blockingExecutor);
+            case PROBE ->
+                CompletableFuture.completedFuture(new Frame.Payload.Bytes(GroupPresence.response(server, payload)));
             case HEARTBEAT ->
                 CompletableFuture.completedFuture(new Frame.Payload.Bytes(
-                        CoalescedHeartbeat.answer(leaders.confirm(CoalescedHeartbeat.read(payload)))));
+                        CoalescedHeartbeat.response(leaders.confirm(CoalescedHeartbeat.read(payload)))));
             case IDENTIFY -> CompletableFuture.completedFuture(identity());
-            case REPLY, FAILED -> throw new IOException("a " + kind + " answers nothing here");
-            case UNKNOWN -> throw new IOException("this version of raftlog does not know what that asks for");
+            case REPLY, FAILED -> throw new IOException("a " + kind + " frame is not a request");
+            case UNKNOWN -> throw new IOException("this version of raftlog does not know this kind of request");
         };
     }
 
@@ -118,7 +118,9 @@ final class PeerCalls implements PeerListener.Calls {
         DivisionInfo replica = unlessClosing(group);
         boolean queues =
                 (replica.isFollower() || replica.isListener()) && replica.getCurrentTerm() == append.getLeaderTerm();
-        return queues ? appends.addAtOnce(group, () -> appendNow(append)) : appends.add(group, () -> appendNow(append));
+        return queues
+                ? appends.runOrEnqueue(group, () -> appendNow(append))
+                : appends.add(group, () -> appendNow(append));
     }
 
     /** Calls for a closing group are rejected here. Ratis would log each as an error, or still write to the log. */
@@ -142,10 +144,10 @@ final class PeerCalls implements PeerListener.Calls {
         opening.check(request.getServerRequest());
         RequestVoteReplyProto reply = newReplicas.reply(PeerTransport.groupOf(request), server.requestVote(request));
         boolean granted = reply.getServerReply().getSuccess() && !request.getPreVote();
-        return granted && !mayLeave(request) ? refused(reply) : reply;
+        return granted && !maySend(request) ? refused(reply) : reply;
     }
 
-    private boolean mayLeave(RequestVoteRequestProto request) throws IOException {
+    private boolean maySend(RequestVoteRequestProto request) throws IOException {
         RaftGroupId group = PeerTransport.groupOf(request);
         RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
         boolean confirmed = votes.confirms(group, request.getCandidateTerm(), candidate);
@@ -199,11 +201,11 @@ final class PeerCalls implements PeerListener.Calls {
     }
 
     @FunctionalInterface
-    private interface SlowCall {
+    private interface BlockingCall {
         MessageLite call() throws IOException;
     }
 
-    private CompletableFuture<Frame.Payload> later(SlowCall call) {
+    private CompletableFuture<Frame.Payload> runBlocking(BlockingCall call) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
@@ -212,7 +214,7 @@ final class PeerCalls implements PeerListener.Calls {
                         throw new CompletionException(e);
                     }
                 },
-                slow);
+                blockingExecutor);
     }
 
     /** The message shares the payload's bytes. */
@@ -224,7 +226,7 @@ final class PeerCalls implements PeerListener.Calls {
      * Copies each field. Ratis keeps an entry in memory long after its data is on disk: with a shared array its few
      * bytes would keep all of the data too.
      */
-    private static <T> T parseApart(Parser<T> parser, ByteString payload) {
+    private static <T> T parseCopying(Parser<T> parser, ByteString payload) {
         return parse(parser, payload, false);
     }
 

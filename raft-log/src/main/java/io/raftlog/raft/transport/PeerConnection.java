@@ -29,18 +29,18 @@ final class PeerConnection {
     private static final int BUFFER_BYTES = 64 << 10;
 
     private final String name;
-    private final Runnable lost;
+    private final Runnable onLost;
     private final Socket socket;
     private final FrameWriter writer;
     private final AtomicLong calls = new AtomicLong();
-    private final Map<Long, CompletableFuture<ByteString>> open = new ConcurrentHashMap<>();
+    private final Map<Long, CompletableFuture<ByteString>> inFlight = new ConcurrentHashMap<>();
     private final AtomicBoolean broken = new AtomicBoolean();
-    private volatile boolean closedHere;
-    private volatile long quietSinceNanos = System.nanoTime();
+    private volatile boolean closedLocally;
+    private volatile long lastReplyNanos = System.nanoTime();
 
-    private PeerConnection(String name, Socket socket, Runnable lost) throws IOException {
+    private PeerConnection(String name, Socket socket, Runnable onLost) throws IOException {
         this.name = name;
-        this.lost = lost;
+        this.onLost = onLost;
         this.socket = socket;
         this.writer = new FrameWriter(socket.getOutputStream(), this::end);
     }
@@ -48,17 +48,17 @@ final class PeerConnection {
     /**
      * Connects; blocks for at most a second.
      *
-     * @param lost called once if the other side closes the connection after it has answered at least one call; may
+     * @param onLost called once if the other side closes the connection after it has replied to at least one call; may
      *     block
      */
-    static PeerConnection to(InetSocketAddress address, String name, Runnable lost) throws IOException {
+    static PeerConnection to(InetSocketAddress address, String name, Runnable onLost) throws IOException {
         var socket = new Socket();
         try {
             socket.setTcpNoDelay(true);
             // Resolve the name again: its address may have changed.
             socket.connect(new InetSocketAddress(address.getHostString(), address.getPort()), CONNECT_TIMEOUT_MS);
             Preamble.write(socket.getOutputStream());
-            var connection = new PeerConnection(name, socket, lost);
+            var connection = new PeerConnection(name, socket, onLost);
             connection.startReading();
             return connection;
         } catch (IOException | RuntimeException e) {
@@ -73,9 +73,9 @@ final class PeerConnection {
 
     /**
      * Checks that the node at the other end has this connection's name; blocks for at most a second. Addresses may be
-     * given to other machines, and the acknowledgement of a node that is asked twice would count twice.
+     * given to other machines, and the acknowledgement of a node that is reached under two names would count twice.
      *
-     * @throws IOException if it is another node or does not answer; the connection is then closed
+     * @throws IOException if it is another node or does not reply; the connection is then closed
      */
     void identify() throws IOException {
         try {
@@ -100,22 +100,22 @@ final class PeerConnection {
                     new IOException("a message of " + payload.size() + " bytes is too large"));
         }
         long call = calls.incrementAndGet();
-        var answer = new CompletableFuture<ByteString>();
-        if (open.isEmpty()) {
+        var reply = new CompletableFuture<ByteString>();
+        if (inFlight.isEmpty()) {
             // No reply was due before, so the time without one starts now.
-            quietSinceNanos = System.nanoTime();
+            lastReplyNanos = System.nanoTime();
         }
-        open.put(call, answer);
+        inFlight.put(call, reply);
         writer.write(new Frame(kind, call, payload));
-        if (broken.get() && open.remove(call) != null) {
-            answer.completeExceptionally(new IOException("the connection to " + name + " broke"));
+        if (broken.get() && inFlight.remove(call) != null) {
+            reply.completeExceptionally(new IOException("the connection to " + name + " broke"));
         }
-        return answer;
+        return reply;
     }
 
     /** Closes the connection if a reply is overdue: a network may drop packets without an error. */
-    void closeIfSilentFor(long nanos) {
-        boolean overdue = !open.isEmpty() && System.nanoTime() - quietSinceNanos > nanos;
+    void closeIfUnresponsive(long nanos) {
+        boolean overdue = !inFlight.isEmpty() && System.nanoTime() - lastReplyNanos > nanos;
         if (overdue || writer.busyNanos() > nanos) {
             close(new IOException("no answer from " + name + " for " + nanos / 1_000_000 + " ms"));
         }
@@ -126,39 +126,39 @@ final class PeerConnection {
     }
 
     private void read() {
-        boolean answered = false;
+        boolean replied = false;
         try (var in = new DataInputStream(new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES))) {
             while (true) {
                 Frame frame = Frame.readFrom(in);
-                answered = true;
-                quietSinceNanos = System.nanoTime();
-                CompletableFuture<ByteString> answer = open.remove(frame.call());
-                if (answer != null) {
-                    complete(answer, frame);
+                replied = true;
+                lastReplyNanos = System.nanoTime();
+                CompletableFuture<ByteString> reply = inFlight.remove(frame.call());
+                if (reply != null) {
+                    complete(reply, frame);
                 }
             }
         } catch (IOException e) {
             end(e);
             // A node that rejects this one, for example because of its version, would do so each time.
-            if (answered && !closedHere) {
-                lost.run();
+            if (replied && !closedLocally) {
+                onLost.run();
             }
         }
     }
 
-    private void complete(CompletableFuture<ByteString> answer, Frame frame) {
+    private void complete(CompletableFuture<ByteString> reply, Frame frame) {
         switch (frame.kind()) {
-            case REPLY -> answer.complete(frame.bytes());
+            case REPLY -> reply.complete(frame.bytes());
             case FAILED ->
-                answer.completeExceptionally(
+                reply.completeExceptionally(
                         new RemoteFailureException(name, frame.bytes().toString(StandardCharsets.UTF_8)));
-            // From a later version. The connection has the calls of all groups, so it stays open.
-            default -> answer.completeExceptionally(new RemoteFailureException(name, "its answer is unknown here"));
+            // An unknown kind fails only its call, because the connection carries the calls of all groups.
+            default -> reply.completeExceptionally(new RemoteFailureException(name, "its reply is of an unknown kind"));
         }
     }
 
     void close(IOException reason) {
-        closedHere = true;
+        closedLocally = true;
         end(reason);
     }
 
@@ -172,10 +172,10 @@ final class PeerConnection {
             LOG.debug("closing the connection to {}", name, e);
         }
         var failure = new IOException("the connection to " + name + " broke: " + reason, reason);
-        for (Long call : List.copyOf(open.keySet())) {
-            CompletableFuture<ByteString> answer = open.remove(call);
-            if (answer != null) {
-                answer.completeExceptionally(failure);
+        for (Long call : List.copyOf(inFlight.keySet())) {
+            CompletableFuture<ByteString> reply = inFlight.remove(call);
+            if (reply != null) {
+                reply.completeExceptionally(failure);
             }
         }
     }

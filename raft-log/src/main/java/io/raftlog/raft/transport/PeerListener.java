@@ -45,34 +45,31 @@ final class PeerListener implements Closeable {
     private static final int PREAMBLE_TIMEOUT_MS = 5_000;
 
     private static final int MAX_CONNECTIONS = 256;
-    private static final long LAST_ACCEPT_MS = 1_000;
-    private static final long ACCEPT_PAUSE_NANOS = 100_000_000;
-    /**
-     * Several times what other nodes can have in flight, because they may have given up on calls that are still running
-     * here.
-     */
-    private static final long MAX_HANDLED_BYTES = 64 << 20;
+    private static final long ACCEPTOR_JOIN_TIMEOUT_MS = 1_000;
+    private static final long ACCEPT_BACKOFF_NANOS = 100_000_000;
+    /** Several times what other nodes can have in flight, because they may have timed out calls that still run here. */
+    private static final long MAX_IN_FLIGHT_BYTES = 64 << 20;
 
     /** Unread replies of a connection, above which no more of its calls are read. */
     private static final long MAX_UNREAD_BYTES = 4 << 20;
 
-    private static final long FULL_PAUSE_NANOS = 1_000_000;
-    private static final long WARN_EVERY_NANOS = 60_000_000_000L;
+    private static final long BACKPRESSURE_POLL_NANOS = 1_000_000;
+    private static final long WARN_INTERVAL_NANOS = 60_000_000_000L;
 
     private final ServerSocket listener;
     private final Calls calls;
     /** The writer of each connection; {@link #UNIDENTIFIED} until its preamble was read. */
     private final Map<Socket, FrameWriter> connections = new ConcurrentHashMap<>();
 
-    /** Size of calls that are not answered yet. */
-    private final AtomicLong handledBytes = new AtomicLong();
+    /** Total size of the calls in progress. */
+    private final AtomicLong inFlightBytes = new AtomicLong();
 
     /** Used by the accepting thread only, as is the next. */
     private long refused;
 
-    private long warnedAtNanos = System.nanoTime() - WARN_EVERY_NANOS;
+    private long warnedAtNanos = System.nanoTime() - WARN_INTERVAL_NANOS;
     private volatile boolean closed;
-    private @Nullable Thread accepting;
+    private @Nullable Thread acceptor;
 
     private PeerListener(ServerSocket listener, Calls calls) {
         this.listener = listener;
@@ -89,7 +86,7 @@ final class PeerListener implements Closeable {
             throw new IOException("cannot listen on " + address + ": " + e.getMessage(), e);
         }
         var peers = new PeerListener(listener, calls);
-        peers.accepting = DaemonThreads.start("raft-accept-" + address.getPort(), peers::accept);
+        peers.acceptor = DaemonThreads.start("raft-accept-" + address.getPort(), peers::accept);
         return peers;
     }
 
@@ -101,7 +98,7 @@ final class PeerListener implements Closeable {
         while (!closed) {
             try {
                 Socket socket = listener.accept();
-                if (!haveRoom()) {
+                if (!tryMakeRoom()) {
                     warnOfRefusal(socket);
                     socket.close();
                     continue;
@@ -113,16 +110,16 @@ final class PeerListener implements Closeable {
                 }
             } catch (IOException e) {
                 if (!closed) {
-                    LOG.warn("taking a connection of another node failed", e);
-                    // For example too many open files, which does not pass at once.
-                    LockSupport.parkNanos(ACCEPT_PAUSE_NANOS);
+                    LOG.warn("accepting a connection from another node failed", e);
+                    // Errors such as too many open files persist for a while, so back off.
+                    LockSupport.parkNanos(ACCEPT_BACKOFF_NANOS);
                 }
             }
         }
     }
 
     /** If there are too many connections, closes one that has not sent its preamble. */
-    private boolean haveRoom() {
+    private boolean tryMakeRoom() {
         if (connections.size() < MAX_CONNECTIONS) {
             return true;
         }
@@ -140,7 +137,7 @@ final class PeerListener implements Closeable {
     /** Logs at most once a minute: a client that keeps connecting must not fill the log. */
     private void warnOfRefusal(Socket socket) {
         refused++;
-        if (System.nanoTime() - warnedAtNanos >= WARN_EVERY_NANOS) {
+        if (System.nanoTime() - warnedAtNanos >= WARN_INTERVAL_NANOS) {
             warnedAtNanos = System.nanoTime();
             LOG.warn(
                     "{} connections between nodes are open; one more, from {}, is refused; {} were refused so far",
@@ -160,10 +157,10 @@ final class PeerListener implements Closeable {
             var replies = new FrameWriter(socket.getOutputStream(), failure -> closeQuietly(socket));
             connections.put(socket, replies);
             while (!closed && !socket.isClosed()) {
-                if (handledBytes.get() > MAX_HANDLED_BYTES || replies.unwrittenBytes() > MAX_UNREAD_BYTES) {
-                    LockSupport.parkNanos(FULL_PAUSE_NANOS);
+                if (inFlightBytes.get() > MAX_IN_FLIGHT_BYTES || replies.unwrittenBytes() > MAX_UNREAD_BYTES) {
+                    LockSupport.parkNanos(BACKPRESSURE_POLL_NANOS);
                 } else {
-                    answer(Frame.readFrom(in), replies);
+                    dispatch(Frame.readFrom(in), replies);
                 }
             }
         } catch (IOException e) {
@@ -171,16 +168,16 @@ final class PeerListener implements Closeable {
                 LOG.debug("connection from {} ended: {}", socket.getRemoteSocketAddress(), e.toString());
             }
         } catch (RuntimeException | Error e) {
-            LOG.error("connection from {} is given up", socket.getRemoteSocketAddress(), e);
+            LOG.error("closing the connection from {} after an error", socket.getRemoteSocketAddress(), e);
         } finally {
             connections.remove(socket);
         }
     }
 
-    private void answer(Frame request, FrameWriter replies) {
+    private void dispatch(Frame request, FrameWriter replies) {
         CompletableFuture<Frame.Payload> reply;
         int bytes = request.weight();
-        handledBytes.addAndGet(bytes);
+        inFlightBytes.addAndGet(bytes);
         try {
             reply = calls.handle(request.kind(), request.bytes());
         } catch (IOException | RuntimeException e) {
@@ -188,7 +185,7 @@ final class PeerListener implements Closeable {
         }
         long call = request.call();
         reply.whenComplete((payload, failure) -> {
-            handledBytes.addAndGet(-bytes);
+            inFlightBytes.addAndGet(-bytes);
             replies.write(
                     failure == null
                             ? reply(call, payload)
@@ -203,7 +200,7 @@ final class PeerListener implements Closeable {
     private static Frame reply(long call, Frame.Payload payload) {
         return payload.size() <= Frame.MAX_PAYLOAD_BYTES
                 ? new Frame(FrameKind.REPLY, call, payload)
-                : failed(call, "the answer has " + payload.size() + " bytes, more than a frame takes");
+                : failed(call, "the reply has " + payload.size() + " bytes, more than the frame limit");
     }
 
     private static Frame failed(long call, String reason) {
@@ -214,7 +211,9 @@ final class PeerListener implements Closeable {
     void closeStuckFor(long nanos) {
         connections.forEach((socket, replies) -> {
             if (replies.busyNanos() > nanos) {
-                LOG.debug("connection from {} is given up: it reads no answers", socket.getRemoteSocketAddress());
+                LOG.debug(
+                        "closing the connection from {}: it does not read its replies",
+                        socket.getRemoteSocketAddress());
                 closeQuietly(socket);
             }
         });
@@ -225,7 +224,7 @@ final class PeerListener implements Closeable {
     public void close() throws IOException {
         closed = true;
         listener.close();
-        awaitTheLastAccepted();
+        joinAcceptor();
         connections.keySet().forEach(PeerListener::closeQuietly);
     }
 
@@ -233,11 +232,11 @@ final class PeerListener implements Closeable {
      * Until the accepting thread has ended, the system still accepts connections. A node that reconnected here would
      * not notice that this one is stopping.
      */
-    private void awaitTheLastAccepted() {
-        Thread thread = accepting;
+    private void joinAcceptor() {
+        Thread thread = acceptor;
         if (thread != null) {
             try {
-                thread.join(LAST_ACCEPT_MS);
+                thread.join(ACCEPTOR_JOIN_TIMEOUT_MS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

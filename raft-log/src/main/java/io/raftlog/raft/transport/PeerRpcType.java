@@ -20,14 +20,14 @@ public final class PeerRpcType implements RpcType {
     /**
      * @param bind address on which this node accepts connections of other nodes
      * @param routes maps the addresses of other nodes to those to connect to
-     * @param votes asked before a vote, or a request for one, is sent
-     * @param silence time without a reply after which a connection is closed; also the timeout for a vote
+     * @param votes consulted before a vote, or a request for one, is sent
+     * @param timeout time without a reply after which a connection is closed; also the timeout for a vote
      * @param heartbeatInterval between coalesced heartbeats
      */
     public record Settings(
             InetSocketAddress bind,
             PeerRoutes routes,
-            Duration silence,
+            Duration timeout,
             Duration heartbeatInterval,
             ProposalHandler proposals,
             DurableVotes votes,

@@ -71,22 +71,22 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private static final int MAX_CALL_THREADS = 1_024;
 
     /**
-     * Never stopped. When a node dies, all its groups elect at once. The JVM starts threads one after the other, so
-     * threads that read connections would wait, and all groups with them.
+     * Core threads that never exit. When a node dies, all its groups elect at once. The JVM starts threads one after
+     * the other, so the threads that read connections would wait for that, and all groups with them.
      */
-    private static final int READY_CALL_THREADS = 32;
+    private static final int CORE_CALL_THREADS = 32;
 
-    private static final Duration CALL_THREAD_IDLE = Duration.ofSeconds(10);
+    private static final Duration CALL_THREAD_KEEP_ALIVE = Duration.ofSeconds(10);
 
-    private static final long MAX_UNANSWERED_BYTES = 16 << 20;
-    private static final long MAX_UNANSWERED_BYTES_NOBODY_AWAITS = 4 << 20;
-    /** Longest message to another node. */
+    private static final long MAX_IN_FLIGHT_BYTES = 16 << 20;
+    private static final long MAX_CATCH_UP_BYTES = 4 << 20;
+    /** Size of the largest message to another node. */
     public static final int MAX_MESSAGE_BYTES = 18 << 20;
 
     private final RpcType type;
     private final RaftServer server;
     private final InetSocketAddress bind;
-    private final Duration silence;
+    private final Duration timeout;
     private final Duration heartbeatInterval;
     private final PeerCalls calls;
     private final DurableVotes votes;
@@ -94,12 +94,12 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private final Map<RaftGroupId, HeartbeatRounds> rounds = new ConcurrentHashMap<>();
     private final Map<RaftGroupId, GrantedVotes> granted = new ConcurrentHashMap<>();
     private final CoalescedHeartbeats heartbeats = new CoalescedHeartbeats(this::sendHeartbeat);
-    private final AppendBudget appends = new AppendBudget(MAX_UNANSWERED_BYTES, MAX_UNANSWERED_BYTES_NOBODY_AWAITS);
-    private final ScheduledExecutorService watch =
+    private final AppendBudget appends = new AppendBudget(MAX_IN_FLIGHT_BYTES, MAX_CATCH_UP_BYTES);
+    private final ScheduledExecutorService timeoutExecutor =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-peers-watch"));
-    private final ScheduledExecutorService beating =
+    private final ScheduledExecutorService heartbeatExecutor =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-heartbeats"));
-    private final ThreadPoolExecutor slowCalls;
+    private final ThreadPoolExecutor blockingCalls;
     private volatile @Nullable PeerListener listener;
     private volatile Consumer<RaftPeerId> onUnreachable = peer -> {};
 
@@ -107,17 +107,17 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         this.type = type;
         this.server = server;
         this.bind = settings.bind();
-        this.silence = settings.silence();
+        this.timeout = settings.timeout();
         this.heartbeatInterval = settings.heartbeatInterval();
         this.votes = settings.votes();
         this.peers = new Peers(settings.routes(), peer -> onUnreachable.accept(peer));
         var number = new AtomicInteger();
-        // Named like Ratis' own threads: RatisErrors tells by the name which server in this process has logged
+        // Named like Ratis' own threads: RatisErrors uses the name to find out which server in this process has logged
         // an error. The server has no name before its transport is created.
-        this.slowCalls = new ThreadPoolExecutor(
-                READY_CALL_THREADS,
+        this.blockingCalls = new ThreadPoolExecutor(
+                CORE_CALL_THREADS,
                 MAX_CALL_THREADS,
-                CALL_THREAD_IDLE.toMillis(),
+                CALL_THREAD_KEEP_ALIVE.toMillis(),
                 TimeUnit.MILLISECONDS,
                 new SynchronousQueue<>(),
                 task -> DaemonThreads.create(server.getId() + "@peer-calls-" + number.incrementAndGet(), task));
@@ -128,24 +128,24 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
                 settings.states(),
                 settings.opening(),
                 settings.newReplicas(),
-                slowCalls);
+                blockingCalls);
     }
 
     @Override
     public synchronized void start() throws IOException {
-        slowCalls.prestartAllCoreThreads();
+        blockingCalls.prestartAllCoreThreads();
         listener = PeerListener.open(bind, calls);
-        long period = Math.max(1, silence.toMillis() / 4);
-        watch.scheduleWithFixedDelay(this::closeStuck, period, period, TimeUnit.MILLISECONDS);
+        long period = Math.max(1, timeout.toMillis() / 4);
+        timeoutExecutor.scheduleWithFixedDelay(this::closeStuck, period, period, TimeUnit.MILLISECONDS);
         long interval = heartbeatInterval.toMillis();
-        beating.scheduleWithFixedDelay(this::beat, interval, interval, TimeUnit.MILLISECONDS);
+        heartbeatExecutor.scheduleWithFixedDelay(this::sendHeartbeats, interval, interval, TimeUnit.MILLISECONDS);
     }
 
     private void closeStuck() {
-        peers.closeSilentFor(silence);
+        peers.closeUnresponsive(timeout);
         PeerListener listening = listener;
         if (listening != null) {
-            listening.closeStuckFor(silence.toNanos());
+            listening.closeStuckFor(timeout.toNanos());
         }
     }
 
@@ -156,10 +156,10 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
 
     @Override
     public synchronized void close() throws IOException {
-        watch.shutdownNow();
-        beating.shutdownNow();
+        timeoutExecutor.shutdownNow();
+        heartbeatExecutor.shutdownNow();
         peers.close();
-        slowCalls.shutdown();
+        blockingCalls.shutdown();
         if (listener != null) {
             listener.close();
         }
@@ -202,7 +202,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
         if (request.getPreVote()) {
-            return ask(request);
+            return sendVoteRequest(request);
         }
         RaftGroupId group = groupOf(request);
         long term = request.getCandidateTerm();
@@ -211,14 +211,14 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
             throw new IOException("this replica of group " + group + " is not a candidate in term " + term
                     + ": it has voted for another, or reached a later term");
         }
-        RequestVoteReplyProto reply = ask(request);
+        RequestVoteReplyProto reply = sendVoteRequest(request);
         if (reply.getServerReply().getSuccess()) {
             granted(group).add(term, RaftPeerId.valueOf(reply.getServerReply().getReplyId()));
         }
         return reply;
     }
 
-    private RequestVoteReplyProto ask(RequestVoteRequestProto request) throws IOException {
+    private RequestVoteReplyProto sendVoteRequest(RequestVoteRequestProto request) throws IOException {
         return await(call(FrameKind.VOTE, request.getServerRequest(), request, RequestVoteReplyProto.parser()));
     }
 
@@ -263,16 +263,16 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
 
     /** Threads for blocking work that results from calls of other nodes. */
     public Executor callThreads() {
-        return slowCalls;
+        return blockingCalls;
     }
 
-    private void beat() {
+    private void sendHeartbeats() {
         try {
             heartbeats.send();
         } catch (RuntimeException | Error e) {
             // A scheduled task that throws is never run again.
             LOG.warn("heartbeats could not be sent; each group sends its own", e);
-            heartbeats.handBack();
+            heartbeats.disable();
         }
     }
 
@@ -280,9 +280,9 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private CompletableFuture<BitSet> sendHeartbeat(RaftPeerId to, List<CoalescedHeartbeat.Led> groups) {
         var heartbeat = new Frame.Payload.Bytes(new CoalescedHeartbeat(server.getId(), groups).toBytes());
         try {
-            return CompletableFuture.supplyAsync(() -> peers.call(to, FrameKind.HEARTBEAT, heartbeat), slowCalls)
-                    .thenCompose(answer -> answer)
-                    .thenApply(CoalescedHeartbeat::readAnswer);
+            return CompletableFuture.supplyAsync(() -> peers.call(to, FrameKind.HEARTBEAT, heartbeat), blockingCalls)
+                    .thenCompose(reply -> reply)
+                    .thenApply(CoalescedHeartbeat::readResponse);
         } catch (RejectedExecutionException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -333,20 +333,20 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     }
 
     /** Sends a request to another node's {@link StateHandler}. */
-    public CompletableFuture<ByteString> fetchState(RaftPeer peer, ByteString question) {
+    public CompletableFuture<ByteString> fetchState(RaftPeer peer, ByteString request) {
         peers.add(peer);
-        return peers.call(peer.getId(), FrameKind.ASK_STATE, new Frame.Payload.Bytes(question));
+        return peers.call(peer.getId(), FrameKind.FETCH_STATE, new Frame.Payload.Bytes(request));
     }
 
     static RaftGroupId groupOf(RequestVoteRequestProto request) {
         return ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
     }
 
-    /** Asks another node what it knows about a group. Blocks, with the same timeout as for a vote. */
+    /** Queries another node for its state of a group. Blocks, with the same timeout as a vote. */
     public GroupPresence probe(RaftPeer peer, UUID groupId) throws IOException {
         peers.add(peer);
-        return GroupPresence.read(
-                await(peers.call(peer.getId(), FrameKind.LOOK, new Frame.Payload.Bytes(GroupPresence.ask(groupId)))));
+        return GroupPresence.read(await(
+                peers.call(peer.getId(), FrameKind.PROBE, new Frame.Payload.Bytes(GroupPresence.request(groupId)))));
     }
 
     private <T> CompletableFuture<T> call(
@@ -356,7 +356,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     }
 
     private <T> T await(CompletableFuture<T> reply) throws IOException {
-        return await(reply, silence.toMillis());
+        return await(reply, timeout.toMillis());
     }
 
     static <T> T await(CompletableFuture<T> reply, long timeoutMs) throws IOException {

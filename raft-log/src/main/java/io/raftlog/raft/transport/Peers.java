@@ -28,22 +28,22 @@ import org.slf4j.LoggerFactory;
  */
 final class Peers {
     private static final Logger LOG = LoggerFactory.getLogger(Peers.class);
-    private static final long RECONNECT_PAUSE_NANOS = Duration.ofMillis(50).toNanos();
-    /** An attempt ends within this time. */
-    private static final long CONNECTED_WITHIN_MS = 2 * PeerConnection.CONNECT_TIMEOUT_MS;
+    private static final long RECONNECT_BACKOFF_NANOS = Duration.ofMillis(50).toNanos();
+    /** Covers connecting and identifying. */
+    private static final long CONNECT_ATTEMPT_TIMEOUT_MS = 2 * PeerConnection.CONNECT_TIMEOUT_MS;
 
     private final PeerRoutes routes;
-    private final Consumer<RaftPeerId> gone;
+    private final Consumer<RaftPeerId> onUnreachable;
     private final Map<RaftPeerId, Peer> peers = new ConcurrentHashMap<>();
-    /** Nodes that are not where their groups know them. */
+    /** The new addresses of nodes that are not at the address in their groups' configuration. */
     private final Map<RaftPeerId, NodeAddress> moved = new ConcurrentHashMap<>();
 
     private volatile boolean closed;
 
-    /** @param gone called, from any thread, if the connection to a node was closed and the node refuses a new one */
-    Peers(PeerRoutes routes, Consumer<RaftPeerId> gone) {
+    /** @param onUnreachable called, from any thread, if the connection to a node was closed and the node refuses a new one */
+    Peers(PeerRoutes routes, Consumer<RaftPeerId> onUnreachable) {
         this.routes = routes;
-        this.gone = gone;
+        this.onUnreachable = onUnreachable;
     }
 
     /** Adds a node, or changes its address. */
@@ -51,10 +51,10 @@ final class Peers {
         if (peer.getAddress() == null) {
             return;
         }
-        NodeAddress now = moved.get(peer.getId());
-        InetSocketAddress address = now == null
+        NodeAddress newAddress = moved.get(peer.getId());
+        InetSocketAddress address = newAddress == null
                 ? dialed(NetUtils.createSocketAddr(peer.getAddress()))
-                : new InetSocketAddress(now.host(), now.port());
+                : new InetSocketAddress(newAddress.host(), newAddress.port());
         peers.compute(peer.getId(), (id, known) -> {
             // While a name cannot be resolved, the connection stays as it is: the node need not have moved.
             if (known != null && (address.isUnresolved() || known.address.equals(address))) {
@@ -68,27 +68,28 @@ final class Peers {
     }
 
     /**
-     * Calls a node at this address from now on, if it answers there and not where its groups know it. Otherwise calls
-     * it where they do. May block for four seconds.
+     * Uses this address for a node from now on, if the node responds there and not at its configured address. Otherwise
+     * uses the configured address. May block for four seconds.
      *
-     * @return whether it is called at this address
+     * @return whether the new address is used
      */
     boolean redirect(RaftPeer peer, Optional<NodeAddress> to) {
         RaftPeerId id = peer.getId();
-        // A node that has just started may answer at both.
-        Optional<NodeAddress> now = to.filter(there -> answers(id, new InetSocketAddress(there.host(), there.port()))
-                && !answers(id, dialed(NetUtils.createSocketAddr(peer.getAddress()))));
-        now.ifPresentOrElse(there -> moved.put(id, there), () -> moved.remove(id));
+        // A node that has just started may respond at both addresses.
+        Optional<NodeAddress> newAddress =
+                to.filter(there -> responds(id, new InetSocketAddress(there.host(), there.port()))
+                        && !responds(id, dialed(NetUtils.createSocketAddr(peer.getAddress()))));
+        newAddress.ifPresentOrElse(there -> moved.put(id, there), () -> moved.remove(id));
         add(peer);
-        return now.isPresent();
+        return newAddress.isPresent();
     }
 
-    /** On a connection of its own: meanwhile the groups go on calling the node where they know it. */
-    private static boolean answers(RaftPeerId id, InetSocketAddress address) {
+    /** Probes on a separate connection, so that the groups keep using the current one. */
+    private static boolean responds(RaftPeerId id, InetSocketAddress address) {
         try {
-            PeerConnection trial = PeerConnection.to(address, id.toString(), () -> {});
-            trial.identify();
-            trial.close(new IOException("it was a trial"));
+            PeerConnection probe = PeerConnection.to(address, id.toString(), () -> {});
+            probe.identify();
+            probe.close(new IOException("the probe is done"));
             return true;
         } catch (IOException e) {
             LOG.debug("{} does not answer at {}", id, address, e);
@@ -98,8 +99,8 @@ final class Peers {
 
     private InetSocketAddress dialed(InetSocketAddress known) {
         var address = new NodeAddress(known.getHostString(), known.getPort());
-        NodeAddress detour = routes.to(address);
-        return detour.equals(address) ? known : new InetSocketAddress(detour.host(), detour.port());
+        NodeAddress route = routes.to(address);
+        return route.equals(address) ? known : new InetSocketAddress(route.host(), route.port());
     }
 
     /** May block for two seconds to connect. Fails with an {@link IOException}. */
@@ -125,8 +126,8 @@ final class Peers {
         return peer == null ? null : peer.refusal();
     }
 
-    void closeSilentFor(Duration silence) {
-        peers.values().forEach(peer -> peer.closeIfSilentFor(silence.toNanos()));
+    void closeUnresponsive(Duration timeout) {
+        peers.values().forEach(peer -> peer.closeIfUnresponsive(timeout.toNanos()));
     }
 
     void close() {
@@ -136,7 +137,7 @@ final class Peers {
 
     private record Refusal(IOException reason, long atNanos) {
         boolean isRecent() {
-            return System.nanoTime() - atNanos < RECONNECT_PAUSE_NANOS;
+            return System.nanoTime() - atNanos < RECONNECT_BACKOFF_NANOS;
         }
     }
 
@@ -148,7 +149,7 @@ final class Peers {
         private @Nullable CompletableFuture<PeerConnection> connecting;
         /** The last attempt to connect, if it failed; otherwise null. */
         private volatile @Nullable Refusal refused;
-        /** Whether it may have no connection any more: the node has another address, or this one stops. */
+        /** Whether this peer must not connect any more: its address has changed, or this node is stopping. */
         private volatile boolean ended;
 
         Peer(RaftPeerId id, InetSocketAddress address) {
@@ -157,10 +158,10 @@ final class Peers {
         }
 
         PeerConnection connection() throws IOException {
-            PeerConnection present = connection;
-            return present != null && !present.isBroken()
-                    ? present
-                    : PeerTransport.await(connecting(), CONNECTED_WITHIN_MS);
+            PeerConnection current = connection;
+            return current != null && !current.isBroken()
+                    ? current
+                    : PeerTransport.await(connecting(), CONNECT_ATTEMPT_TIMEOUT_MS);
         }
 
         @Nullable
@@ -170,16 +171,16 @@ final class Peers {
         }
 
         /**
-         * The attempt that is under way, or a new one. On a thread of its own: hundreds of elections may wait for it,
-         * and each is interrupted when it ends.
+         * The connection attempt in progress, or a new one. It has its own thread, because hundreds of elections may
+         * wait for it, and each is interrupted when it ends.
          */
         private synchronized CompletableFuture<PeerConnection> connecting() throws IOException {
             if (connecting != null && !connecting.isDone()) {
                 return connecting;
             }
-            PeerConnection present = connection;
-            if (present != null && !present.isBroken()) {
-                return CompletableFuture.completedFuture(present);
+            PeerConnection current = connection;
+            if (current != null && !current.isBroken()) {
+                return CompletableFuture.completedFuture(current);
             }
             if (closed || ended) {
                 throw new IOException(closed ? "this node stops" : id + " has another address now");
@@ -194,7 +195,7 @@ final class Peers {
             return next;
         }
 
-        private void connect(CompletableFuture<PeerConnection> made) {
+        private void connect(CompletableFuture<PeerConnection> result) {
             try {
                 PeerConnection next = PeerConnection.to(address, id.toString(), this::lost);
                 next.identify();
@@ -206,7 +207,7 @@ final class Peers {
                     LOG.info("connected to {}", id);
                     refused = null;
                 }
-                made.complete(next);
+                result.complete(next);
             } catch (IOException | RuntimeException | Error e) {
                 IOException reason =
                         new IOException("cannot connect to " + id + " at " + address + ": " + e.getMessage(), e);
@@ -214,7 +215,7 @@ final class Peers {
                     LOG.warn("{}; will retry", reason.getMessage());
                 }
                 refused = new Refusal(reason, System.nanoTime());
-                made.completeExceptionally(reason);
+                result.completeExceptionally(reason);
             }
         }
 
@@ -224,23 +225,23 @@ final class Peers {
                 connection();
             } catch (IOException e) {
                 if (!closed && e.getCause() instanceof ConnectException) {
-                    gone.accept(id);
+                    onUnreachable.accept(id);
                 }
             }
         }
 
-        void closeIfSilentFor(long nanos) {
-            PeerConnection present = connection;
-            if (present != null) {
-                present.closeIfSilentFor(nanos);
+        void closeIfUnresponsive(long nanos) {
+            PeerConnection current = connection;
+            if (current != null) {
+                current.closeIfUnresponsive(nanos);
             }
         }
 
         void close(String reason) {
             ended = true;
-            PeerConnection present = connection;
-            if (present != null) {
-                present.close(new IOException(reason));
+            PeerConnection current = connection;
+            if (current != null) {
+                current.close(new IOException(reason));
             }
         }
     }

@@ -32,20 +32,22 @@ import org.slf4j.LoggerFactory;
 final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHeartbeats.Sender {
     private static final Logger LOG = LoggerFactory.getLogger(PipelinedLogAppender.class);
     /** Reserved for an entry before its size is known. */
-    private static final long USUAL_ENTRY_BYTES = 256 << 10;
+    private static final long ESTIMATED_ENTRY_BYTES = 256 << 10;
 
     private static final long NO_ENTRIES = -1;
-    private static final long CONGESTION_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-    private static final long RETRY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-    /** So the longest pause is 0.8 s. Each group retries, though a node that is down is down for all. */
+    private static final long BUDGET_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final long RETRY_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    /**
+     * The largest backoff is thus 0.8 s. Every group retries by itself, although a node that is down is down for all.
+     */
     private static final int MAX_DOUBLINGS = 4;
 
-    /** Longest sleep while coalesced heartbeats replace those of this sender; {@link #notConfirmed} ends it earlier. */
-    private static final long SPOKEN_FOR_NANOS = TimeUnit.MINUTES.toNanos(1);
+    /** Maximum wait while coalesced heartbeats replace those of this sender; {@link #notConfirmed} ends it earlier. */
+    private static final long COALESCED_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private static final long LONGEST_READ_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long READ_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private static final long SNAPSHOT_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long SNAPSHOT_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final HeartbeatRounds rounds;
     private final AtomicLong callIds = new AtomicLong();
@@ -53,13 +55,13 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     /** Used by the sending thread only. */
     private boolean overBudget;
 
-    /** Up to here, inclusive, the follower was told that entries are committed. */
-    private volatile long toldCommit = RaftLog.INVALID_LOG_INDEX;
+    /** The highest commit index that was sent to the follower. */
+    private volatile long sentCommitIndex = RaftLog.INVALID_LOG_INDEX;
 
     /** Whether coalesced heartbeats replace those of this sender. */
-    private volatile boolean spokenFor;
+    private volatile boolean coalesced;
 
-    private volatile long askedForAtNanos = System.nanoTime() - LONGEST_READ_NANOS;
+    private volatile long heartbeatTriggeredNanos = System.nanoTime() - READ_TIMEOUT_NANOS;
 
     private final LatchedSignal work = new LatchedSignal();
     private volatile long pausedUntilNanos = System.nanoTime();
@@ -120,21 +122,21 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
 
     @Override
     public boolean shouldSendAppendEntries() {
-        return super.shouldSendAppendEntries() || owesCommit();
+        return super.shouldSendAppendEntries() || hasUnsentCommit();
     }
 
-    private boolean owesCommit() {
+    private boolean hasUnsentCommit() {
         long announced = rounds.announced();
         // A follower ignores this for entries that are not on its disk yet.
-        return toldCommit < announced && getFollower().getMatchIndex() >= announced;
+        return sentCommitIndex < announced && getFollower().getMatchIndex() >= announced;
     }
 
     private void sendNext() throws IOException {
         TermIndex firstAvailable = hasSnapshotUpToNext() ? null : shouldNotifyToInstallSnapshot();
         if (firstAvailable != null) {
-            tellToInstallSnapshot(firstAvailable);
+            notifyInstallSnapshot(firstAvailable);
         }
-        long bytes = firstAvailable == null && !window.isFull() ? takeBudget() : NO_ENTRIES;
+        long bytes = firstAvailable == null && !window.isFull() ? acquireBudget() : NO_ENTRIES;
         if (bytes != NO_ENTRIES || getHeartbeatWaitTimeMs() <= 0) {
             append(bytes);
         }
@@ -148,7 +150,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     @Override
     public void notifyLogAppender() {
         if (shouldSendAppendEntries()) {
-            work.give();
+            work.signal();
         }
     }
 
@@ -157,30 +159,30 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         if (pause > 0) {
             return pause;
         }
-        boolean more = hasAppendEntries() || owesCommit();
+        boolean more = hasAppendEntries() || hasUnsentCommit();
         if (more && !window.isFull()) {
             // A reply wakes this thread when the window opens. There is no signal when other groups release some of the
             // budget.
-            return overBudget ? CONGESTION_PAUSE_NANOS : 0;
+            return overBudget ? BUDGET_POLL_NANOS : 0;
         }
-        return spokenFor && !shouldSendAppendEntries()
-                ? SPOKEN_FOR_NANOS
+        return coalesced && !shouldSendAppendEntries()
+                ? COALESCED_WAIT_NANOS
                 : TimeUnit.MILLISECONDS.toNanos(getHeartbeatWaitTimeMs());
     }
 
     /**
-     * Ratis asks for a heartbeat if a read needs its reply. The reply to a coalesced one may be too old for that, and
+     * Ratis triggers a heartbeat if a read needs its reply. The reply to a coalesced one may be too old for that, and
      * the read then waits for the next. So this group sends its own heartbeats for as long as a read may wait.
      */
     @Override
     public void triggerHeartbeat() {
-        askedForAtNanos = System.nanoTime();
+        heartbeatTriggeredNanos = System.nanoTime();
         notConfirmed();
         super.triggerHeartbeat();
     }
 
-    private boolean isAskedFor() {
-        return System.nanoTime() - askedForAtNanos < LONGEST_READ_NANOS;
+    private boolean isReadPending() {
+        return System.nanoTime() - heartbeatTriggeredNanos < READ_TIMEOUT_NANOS;
     }
 
     @Override
@@ -191,11 +193,11 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     /** Null if a read waits for this group's own heartbeats, requests are in flight, or the follower lacks entries. */
     @Override
     public CoalescedHeartbeat.@Nullable Led leadership() {
-        boolean knowsAll = !isAskedFor()
-                && window.isAtRest()
+        boolean caughtUp = !isReadPending()
+                && window.isIdle()
                 && !hasAppendEntries()
                 && getFollower().getCommitIndex() >= getRaftLog().getLastCommittedIndex();
-        return knowsAll && isRunning()
+        return caughtUp && isRunning()
                 ? new CoalescedHeartbeat.Led(
                         getServer().getMemberId().getGroupId(),
                         getServer().getInfo().getCurrentTerm())
@@ -203,17 +205,17 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     @Override
-    public void confirmed(Timestamp saidAt) {
-        getFollower().updateLastRespondedAppendEntriesSendTime(saidAt);
+    public void confirmed(Timestamp sentAt) {
+        getFollower().updateLastRespondedAppendEntriesSendTime(sentAt);
         getFollower().updateLastRpcResponseTime();
-        spokenFor = true;
+        coalesced = true;
     }
 
     @Override
     public void notConfirmed() {
-        if (spokenFor) {
-            spokenFor = false;
-            work.give();
+        if (coalesced) {
+            coalesced = false;
+            work.signal();
         }
     }
 
@@ -226,12 +228,12 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     /** Reserves the estimated size of the next request; {@link #NO_ENTRIES} if the budget does not allow it now. */
-    private long takeBudget() {
+    private long acquireBudget() {
         long next = getFollower().getNextIndex();
         long entries = getRaftLog().getNextIndex() - next;
-        long bytes = Math.min(RequestEntries.MAX_BYTES, Math.max(0, entries) * USUAL_ENTRY_BYTES);
+        long bytes = Math.min(RequestEntries.MAX_BYTES, Math.max(0, entries) * ESTIMATED_ENTRY_BYTES);
         overBudget =
-                !budget().tryTake(getFollowerId(), bytes, next > getRaftLog().getLastCommittedIndex());
+                !budget().tryAcquire(getFollowerId(), bytes, next > getRaftLog().getLastCommittedIndex());
         return overBudget ? NO_ENTRIES : bytes;
     }
 
@@ -243,7 +245,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         long nextIndex = getFollower().getNextIndex();
         try {
             request = newAppendEntriesRequest(callIds.getAndIncrement(), estimate == NO_ENTRIES);
-            if (request == null && owesCommit()) {
+            if (request == null && hasUnsentCommit()) {
                 request = newAnnouncement(nextIndex);
             }
         } catch (IllegalStateException e) {
@@ -253,7 +255,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             }
         } finally {
             if (request == null && estimate != NO_ENTRIES) {
-                budget().giveBack(getFollowerId(), estimate);
+                budget().release(getFollowerId(), estimate);
             }
         }
         if (request == null) {
@@ -265,13 +267,14 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     /**
-     * A heartbeat that tells what is committed even while the follower has not answered the latest entries: it gets both in this
-     * order. Ratis' own says nothing then.
+     * A heartbeat that carries the commit index even while the latest entries are unacknowledged; the follower receives
+     * both in order. Ratis' own heartbeat omits the commit index in that case.
      */
     private @Nullable AppendEntriesRequestProto newAnnouncement(long nextIndex) {
         TermIndex previous = getPrevious(nextIndex);
         if (previous == null) {
-            toldCommit = getRaftLog().getLastCommittedIndex(); // It lacks entries, and will learn this after them.
+            sentCommitIndex = getRaftLog()
+                    .getLastCommittedIndex(); // The follower lacks entries, and gets the commit index with them.
             return null;
         }
         return getLeaderState()
@@ -292,29 +295,29 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
                         () -> getFollower()
                                 .updateNextIndex(request.getEntries(count - 1).getIndex() + 1));
         if (!counts) {
-            budget().giveBack(getFollowerId(), bytes);
+            budget().release(getFollowerId(), bytes);
             return;
         }
         if (count > 0 || request.hasPreviousLog()) {
             long onDisk = count > 0
                     ? request.getEntries(count - 1).getIndex()
                     : getFollower().getMatchIndex();
-            toldCommit = Math.min(request.getLeaderCommit(), onDisk);
+            sentCommitIndex = Math.min(request.getLeaderCommit(), onDisk);
         }
         resetHeartbeatTrigger();
         Timestamp sentAt = Timestamp.currentTime();
         getFollower().updateLastRpcSendTime(count == 0);
         getServerRpc().appendEntriesAsync(request).whenComplete((reply, failure) -> {
-            budget().giveBack(getFollowerId(), bytes);
+            budget().release(getFollowerId(), bytes);
             if (failure == null) {
-                answered(requestRun, firstIndex, sentAt, reply);
+                onReply(requestRun, firstIndex, sentAt, reply);
             } else {
                 failed(requestRun, failure);
             }
         });
     }
 
-    private void answered(long requestRun, long firstIndex, Timestamp sentAt, AppendEntriesReplyProto reply) {
+    private void onReply(long requestRun, long firstIndex, Timestamp sentAt, AppendEntriesReplyProto reply) {
         getFollower().updateLastRespondedAppendEntriesSendTime(sentAt);
         getFollower().updateLastRpcResponseTime();
         recovered();
@@ -339,7 +342,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         window.accepted(requestRun, reply.getServerReply().getCallId());
         if (getFollower().updateMatchIndex(reply.getMatchIndex())) {
             getFollower().updateNextIndex(reply.getMatchIndex() + 1);
-            // First, because clients wait for the commit that may follow.
+            // Do this first, because clients wait for the commit that may follow.
             getLeaderState().onFollowerSuccessAppendEntries(getFollower());
         }
         rounds.accepted(this, reply.getServerReply().getCallId());
@@ -347,8 +350,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     private void failed(long requestRun, Throwable failure) {
-        toldCommit = RaftLog.INVALID_LOG_INDEX; // Perhaps that is what did not arrive.
-        int count = window.fail(requestRun, this::sendAgainFrom);
+        sentCommitIndex = RaftLog.INVALID_LOG_INDEX; // The failed request may have carried it.
+        int count = window.fail(requestRun, this::resendFrom);
         if (count == 0) {
             return;
         }
@@ -356,12 +359,12 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             // If a node is down, Peers logs it once for all groups.
             LOG.debug("{}: the follower does not answer; will retry: {}", this, failure.getMessage());
         }
-        pausedUntilNanos = System.nanoTime() + (RETRY_PAUSE_NANOS << Math.min(count - 1, MAX_DOUBLINGS));
+        pausedUntilNanos = System.nanoTime() + (RETRY_BACKOFF_NANOS << Math.min(count - 1, MAX_DOUBLINGS));
         // The thread may believe that everything is sent, and sleep until the next heartbeat.
-        work.give();
+        work.signal();
     }
 
-    private void sendAgainFrom(long oldestIndex) {
+    private void resendFrom(long oldestIndex) {
         if (oldestIndex != AppendWindow.NONE) {
             long known = getFollower().getMatchIndex() + 1;
             getFollower().computeNextIndex(next -> Math.max(known, Math.min(next, oldestIndex)));
@@ -369,15 +372,15 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     private void recovered() {
-        if (window.answered()) {
+        if (window.onReply()) {
             LOG.debug("{}: the follower answers again", this);
         }
     }
 
     /**
      * The follower has reported a snapshot that ends right before the first entry of this log. Snapshots have committed
-     * entries only, so the previous entry need not be compared. Ratis itself would keep asking the follower to install
-     * a snapshot.
+     * entries only, so the previous entry need not be compared. Ratis itself would keep notifying the follower to
+     * install a snapshot.
      */
     private boolean hasSnapshotUpToNext() {
         long next = getFollower().getNextIndex();
@@ -391,14 +394,14 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
      * The follower needs entries that were purged from this log. It has to fetch the state in another way, and reports
      * when it has.
      */
-    private void tellToInstallSnapshot(TermIndex firstAvailable) {
+    private void notifyInstallSnapshot(TermIndex firstAvailable) {
         InstallSnapshotReplyProto reply;
-        long asked = window.run();
+        long requestRun = window.run();
         try {
             getFollower().updateLastRpcSendTime(false);
             reply = getServerRpc().installSnapshot(newInstallSnapshotNotificationRequest(firstAvailable));
         } catch (IOException e) {
-            failed(asked, e);
+            failed(requestRun, e);
             return;
         }
         getFollower().updateLastRpcResponseTime();
@@ -410,11 +413,11 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             }
             case SUCCESS, SNAPSHOT_UNAVAILABLE, SNAPSHOT_EXPIRED -> {
                 getFollower().setAttemptedToInstallSnapshot();
-                pausedUntilNanos = System.nanoTime() + SNAPSHOT_PAUSE_NANOS;
+                pausedUntilNanos = System.nanoTime() + SNAPSHOT_POLL_NANOS;
             }
             case NOT_LEADER -> onFollowerTerm(reply.getTerm());
-            // In progress: ask again a little later.
-            default -> pausedUntilNanos = System.nanoTime() + SNAPSHOT_PAUSE_NANOS;
+            // The installation is in progress: poll again later.
+            default -> pausedUntilNanos = System.nanoTime() + SNAPSHOT_POLL_NANOS;
         }
     }
 

@@ -2,9 +2,9 @@ package io.raftlog.raft.transport;
 
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** Answers requests of other nodes for the state of a group. */
+/** Handles requests of other nodes for the state of a group. */
 @FunctionalInterface
 public interface StateHandler {
     /** May block. */
-    ByteString answer(ByteString question);
+    ByteString handle(ByteString request);
 }

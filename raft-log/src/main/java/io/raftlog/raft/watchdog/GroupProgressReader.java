@@ -28,30 +28,30 @@ public record GroupProgressReader(RaftServer server, Predicate<UUID> closingExpe
      * never released, this hangs, and the watchdog's second thread notices. A hung replica might have no work left
      * whose lack of progress would show.
      *
-     * @param passed called between two groups
+     * @param onGroupChecked called between two groups
      */
-    public List<GroupProgress> vitals(Runnable passed) {
-        List<GroupProgress> vitals = new ArrayList<>();
+    public List<GroupProgress> read(Runnable onGroupChecked) {
+        List<GroupProgress> progress = new ArrayList<>();
         for (RaftGroupId id : server.getGroupIds()) {
-            passed.run();
+            onGroupChecked.run();
             if (closingExpected.test(id.getUuid())) {
                 continue;
             }
             try {
-                vitalsOf(id).ifPresent(vitals::add);
+                progressOf(id).ifPresent(progress::add);
             } catch (IOException | IllegalStateException notOpen) {
                 LOG.debug("group {} is being opened, or has just been removed", id, notOpen);
             }
         }
-        return vitals;
+        return progress;
     }
 
     /** Empty if the group is still being opened. */
-    private Optional<GroupProgress> vitalsOf(RaftGroupId id) throws IOException {
+    private Optional<GroupProgress> progressOf(RaftGroupId id) throws IOException {
         RaftServer.Division division = server.getDivision(id);
         LifeCycle.State state = division.getInfo().getLifeCycleState();
         if (state.isClosingOrClosed()) {
-            if (RatisGroup.wasToldToLeave(server, division)) {
+            if (RatisGroup.wasRemoved(server, division)) {
                 return Optional.empty();
             }
             return Optional.of(new GroupProgress(id.getUuid(), true, false, -1, -1, -1, -1));
@@ -60,7 +60,7 @@ public record GroupProgressReader(RaftServer server, Predicate<UUID> closingExpe
     }
 
     /** A replica holds its lock while a seed is installed. */
-    private static void passThroughLock(RaftServer.Division division, boolean paused) {
+    private static void probeLock(RaftServer.Division division, boolean paused) {
         if (!paused) {
             synchronized (division) {
                 return;
@@ -76,7 +76,7 @@ public record GroupProgressReader(RaftServer server, Predicate<UUID> closingExpe
         long flushed = log.getFlushIndex();
         TermIndex last = log.getLastEntryTermIndex();
         boolean paused = division.getStateMachine().getLifeCycleState().isPausingOrPaused();
-        passThroughLock(division, paused);
+        probeLock(division, paused);
         return new GroupProgress(
                 group, false, paused, last == null ? -1 : last.getIndex(), flushed, committed, applied);
     }

@@ -30,70 +30,74 @@ final class StallDetector {
     private record Task(UUID group, Work work) {}
 
     /**
-     * @param looks number of checks in a row that found it at this index
-     * @param allowed how many may. The most that applied at any of them: those served last were among many at first
+     * @param checks the number of consecutive checks that found the task at this index
+     * @param allowed the largest limit that applied at any of these checks, because the groups served last began among
+     *     many
      */
-    private record LastSeen(long index, int looks, int allowed) {}
+    private record LastSeen(long index, int checks, int allowed) {}
 
     /** Why the process must be halted. */
-    record Complaint(UUID group, String reason) {}
+    record Stall(UUID group, String reason) {}
 
-    /** While others make progress, a group may be waiting for its turn: a busy machine serves at least ten a second. */
-    private static final int SERVED_PER_LOOK = 10;
+    /** While other groups make progress, a group may just be queued. Even a busy machine serves this many per check. */
+    private static final int GROUPS_SERVED_PER_CHECK = 10;
 
-    private final int patience;
+    private final int maxStalledChecks;
     private final Map<Task, LastSeen> lastSeen = new HashMap<>();
     private final Set<UUID> closedBefore = new HashSet<>();
-    /** Checks in a row in which no group had made progress. */
-    private int standstill;
+    /** The number of consecutive checks in which no group made progress. */
+    private int checksWithoutProgress;
 
-    /** @param patience number of checks without progress that raises an alarm; more while other groups make progress */
-    StallDetector(int patience) {
-        this.patience = patience;
+    /**
+     * @param maxStalledChecks the number of checks without progress that counts as a stall; more while other groups make
+     *     progress
+     */
+    StallDetector(int maxStalledChecks) {
+        this.maxStalledChecks = maxStalledChecks;
     }
 
     /** @param groups without those whose closing is expected */
-    Optional<Complaint> look(List<GroupProgress> groups) {
+    Optional<Stall> check(List<GroupProgress> groups) {
         Set<Task> seen = new HashSet<>();
         Set<UUID> closed = new HashSet<>();
-        Optional<Complaint> complaint = Optional.empty();
+        Optional<Stall> stall = Optional.empty();
         int allowed = allowed(groups);
-        for (GroupProgress vitals : groups) {
-            if (vitals.closed()) {
-                closed.add(vitals.group());
+        for (GroupProgress progress : groups) {
+            if (progress.closed()) {
+                closed.add(progress.group());
                 // A group that is being removed is gone at the next check.
-                if (closedBefore.contains(vitals.group())) {
-                    complaint = Optional.of(new Complaint(vitals.group(), "a group was closed unexpectedly"));
+                if (closedBefore.contains(progress.group())) {
+                    stall = Optional.of(new Stall(progress.group(), "a group was closed unexpectedly"));
                 }
                 continue;
             }
-            Task write = new Task(vitals.group(), Work.WRITE);
-            Task apply = new Task(vitals.group(), Work.APPLY);
-            int unwritten = mustWrite(vitals) ? stalledFor(write, vitals.flushedIndex(), allowed, seen) : 0;
+            Task write = new Task(progress.group(), Work.WRITE);
+            Task apply = new Task(progress.group(), Work.APPLY);
+            int unwritten = mustWrite(progress) ? stalledFor(write, progress.flushedIndex(), allowed, seen) : 0;
             if (unwritten > 0) {
-                complaint = Optional.of(complaint(write, vitals.flushedIndex(), vitals.lastIndex(), unwritten));
+                stall = Optional.of(stall(write, progress.flushedIndex(), progress.lastIndex(), unwritten));
             }
-            int unapplied = mustApply(vitals) ? stalledFor(apply, vitals.appliedIndex(), allowed, seen) : 0;
+            int unapplied = mustApply(progress) ? stalledFor(apply, progress.appliedIndex(), allowed, seen) : 0;
             if (unapplied > 0) {
-                complaint = Optional.of(complaint(apply, vitals.appliedIndex(), vitals.commitIndex(), unapplied));
+                stall = Optional.of(stall(apply, progress.appliedIndex(), progress.commitIndex(), unapplied));
             }
         }
         lastSeen.keySet().retainAll(seen);
         closedBefore.clear();
         closedBefore.addAll(closed);
-        return complaint;
+        return stall;
     }
 
-    /** How many checks may find a group without progress while others make some. */
+    /** The number of checks that a group may go without progress while other groups make progress. */
     private int allowed(List<GroupProgress> groups) {
-        standstill = groups.stream().anyMatch(this::hasMoved) ? 0 : standstill + 1;
+        checksWithoutProgress = groups.stream().anyMatch(this::hasProgressed) ? 0 : checksWithoutProgress + 1;
         long waiting = groups.stream()
                 .filter(group -> mustWrite(group) || mustApply(group))
                 .count();
-        return patience + (int) (waiting / SERVED_PER_LOOK);
+        return maxStalledChecks + (int) (waiting / GROUPS_SERVED_PER_CHECK);
     }
 
-    private boolean hasMoved(GroupProgress group) {
+    private boolean hasProgressed(GroupProgress group) {
         LastSeen written = lastSeen.get(new Task(group.group(), Work.WRITE));
         LastSeen applied = lastSeen.get(new Task(group.group(), Work.APPLY));
         return (written != null && written.index() != group.flushedIndex())
@@ -113,15 +117,17 @@ final class StallDetector {
         seen.add(task);
         LastSeen before = lastSeen.get(task);
         LastSeen now = before != null && before.index() == index
-                ? new LastSeen(index, before.looks() + 1, Math.max(before.allowed(), allowed))
+                ? new LastSeen(index, before.checks() + 1, Math.max(before.allowed(), allowed))
                 : new LastSeen(index, 1, allowed);
         lastSeen.put(task, now);
-        return now.looks() > (standstill > patience ? patience : now.allowed()) ? now.looks() : 0;
+        return now.checks() > (checksWithoutProgress > maxStalledChecks ? maxStalledChecks : now.allowed())
+                ? now.checks()
+                : 0;
     }
 
-    private static Complaint complaint(Task task, long at, long wanted, int looks) {
-        return new Complaint(
+    private static Stall stall(Task task, long at, long target, int checks) {
+        return new Stall(
                 task.group(),
-                task.work().stalled + ": it has stood at entry " + at + " of " + wanted + " for " + looks + " s");
+                task.work().stalled + ": stalled at entry " + at + " of " + target + " for " + checks + " s");
     }
 }

@@ -24,63 +24,63 @@ import org.slf4j.LoggerFactory;
  */
 public final class Watchdog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Watchdog.class);
-    private static final Duration PERIOD = Duration.ofSeconds(1);
-    /** Seconds; longer than a slow disk needs. */
-    private static final int PATIENCE = 30;
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+    /** Longer than a slow disk needs. */
+    private static final int STALL_TIMEOUT_SECONDS = 30;
 
-    private final int patience;
+    private final int stallTimeoutSeconds;
     private final Function<Runnable, List<GroupProgress>> groups;
     private final FailStop failStop;
     private final StallDetector progress;
-    private final ScheduledExecutorService looking =
+    private final ScheduledExecutorService checker =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-watchdog"));
-    private final ScheduledExecutorService supervising =
+    private final ScheduledExecutorService supervisor =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-watchdog-watch"));
-    /** Groups and checks that the first thread is done with. */
-    private final AtomicLong passed = new AtomicLong();
+    /** Counts the groups and checks that the first thread has completed. */
+    private final AtomicLong completed = new AtomicLong();
 
     // Used by the second thread only.
-    private long passedBefore = -1;
+    private long lastCompleted = -1;
     private int secondsWithoutProgress;
 
     /**
-     * @param groups reads the progress of this node's groups, without those whose closing is expected; called for each
-     *     check. To call its argument after each group: to check a thousand may take long while all are busy
+     * @param groups reads the progress of this node's groups, except those that are expected to close. It must run its
+     *     argument after each group, because checking a thousand busy groups may take long
      */
     public Watchdog(Function<Runnable, List<GroupProgress>> groups, FailStop failStop) {
-        this(groups, failStop, PATIENCE);
+        this(groups, failStop, STALL_TIMEOUT_SECONDS);
     }
 
-    /** @param patience seconds without progress until the process is halted */
-    Watchdog(Function<Runnable, List<GroupProgress>> groups, FailStop failStop, int patience) {
+    /** @param stallTimeoutSeconds seconds without progress until the process is halted */
+    Watchdog(Function<Runnable, List<GroupProgress>> groups, FailStop failStop, int stallTimeoutSeconds) {
         this.groups = groups;
         this.failStop = failStop;
-        this.patience = patience;
-        this.progress = new StallDetector(patience);
+        this.stallTimeoutSeconds = stallTimeoutSeconds;
+        this.progress = new StallDetector(stallTimeoutSeconds);
     }
 
     public void start() {
-        repeat(looking, this::look);
-        repeat(supervising, this::supervise);
+        repeat(checker, this::check);
+        repeat(supervisor, this::supervise);
     }
 
-    private void look() {
-        Optional<StallDetector.Complaint> complaint = progress.look(groups.apply(passed::incrementAndGet));
-        passed.incrementAndGet();
-        complaint.ifPresent(told -> {
-            LOG.error("{}; threads:\n{}", told.reason(), threads());
-            failStop.halt(told.group(), told.reason(), new IllegalStateException("found by the watchdog"));
+    private void check() {
+        Optional<StallDetector.Stall> stall = progress.check(groups.apply(completed::incrementAndGet));
+        completed.incrementAndGet();
+        stall.ifPresent(found -> {
+            LOG.error("{}; threads:\n{}", found.reason(), threads());
+            failStop.halt(found.group(), found.reason(), new IllegalStateException("found by the watchdog"));
         });
     }
 
     private void supervise() {
-        long now = passed.get();
-        secondsWithoutProgress = now == passedBefore ? secondsWithoutProgress + 1 : 0;
-        passedBefore = now;
-        if (secondsWithoutProgress > patience) {
+        long now = completed.get();
+        secondsWithoutProgress = now == lastCompleted ? secondsWithoutProgress + 1 : 0;
+        lastCompleted = now;
+        if (secondsWithoutProgress > stallTimeoutSeconds) {
             LOG.error("the check of the Raft groups hangs; threads:\n{}", threads());
             failStop.halt(
-                    "a lock of the Raft server has been held for " + patience + " s",
+                    "a lock of the Raft server has been held for " + stallTimeoutSeconds + " s",
                     new IllegalStateException("found by the watchdog"));
         }
     }
@@ -95,7 +95,8 @@ public final class Watchdog implements AutoCloseable {
             }
         };
         // With a fixed delay, not a fixed rate: after a pause of the process missed runs are not made up for.
-        thread.scheduleWithFixedDelay(guarded, PERIOD.toMillis(), PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+        thread.scheduleWithFixedDelay(
+                guarded, CHECK_INTERVAL.toMillis(), CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private static String threads() {
@@ -116,7 +117,7 @@ public final class Watchdog implements AutoCloseable {
 
     @Override
     public void close() {
-        supervising.shutdownNow();
-        looking.shutdownNow();
+        supervisor.shutdownNow();
+        checker.shutdownNow();
     }
 }

@@ -6,7 +6,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.AwaitForSignal;
 
 /**
- * Tells the thread that applies a group's entries that more are committed. Replaces Ratis' own signal.
+ * Signals to the thread that applies a group's entries that more are committed. Replaces Ratis' own signal.
  *
  * <p>Defect: a signal between the thread's check and its wait is lost, so that entries are applied up to 100 ms late
  * and the thread polls ten times a second.
@@ -16,9 +16,9 @@ public final class ApplySignal extends AwaitForSignal {
     /**
      * Every event that the thread waits for is signalled. If Ratis ever misses one, the thread notices after this time.
      */
-    private static final long LONGEST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private final LatchedSignal signal = new LatchedSignal();
+    private final LatchedSignal latch = new LatchedSignal();
 
     private ApplySignal(RaftServer.Division division) {
         super(division.getMemberId());
@@ -40,11 +40,11 @@ public final class ApplySignal extends AwaitForSignal {
 
     @Override
     public void signal() {
-        signal.give();
+        latch.signal();
     }
 
     @Override
     public boolean await(long time, TimeUnit unit) throws InterruptedException {
-        return signal.await(Math.max(unit.toNanos(time), LONGEST_WAIT_NANOS));
+        return latch.await(Math.max(unit.toNanos(time), MAX_WAIT_NANOS));
     }
 }

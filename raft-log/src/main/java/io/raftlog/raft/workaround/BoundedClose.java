@@ -19,19 +19,19 @@ import org.slf4j.LoggerFactory;
  * for the same lock.
  * Ratis 3.3.0 · Upstream: caused by RATIS-1893 with RATIS-2017, no fix found · Test: {@code BoundedCloseTest}
  */
-public record BoundedClose(Duration within) {
+public record BoundedClose(Duration timeout) {
     private static final Logger LOG = LoggerFactory.getLogger(BoundedClose.class);
 
-    /** Empty if it did not end in time; it is then abandoned. */
+    /** Returns the result of closing; empty if it timed out and was abandoned. */
     public <T> Optional<T> of(String what, Callable<T> close) throws IOException {
         var closing = new FutureTask<T>(close);
         DaemonThreads.start("raft-host-close", closing);
         try {
-            return Optional.of(closing.get(within.toMillis(), TimeUnit.MILLISECONDS));
+            return Optional.of(closing.get(timeout.toMillis(), TimeUnit.MILLISECONDS));
         } catch (ExecutionException e) {
             throw new IOException("closing " + what, e.getCause());
         } catch (TimeoutException e) {
-            LOG.warn("{} did not close within {} s and is abandoned", what, within.toSeconds());
+            LOG.warn("{} did not close within {} s and is abandoned", what, timeout.toSeconds());
             return Optional.empty();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

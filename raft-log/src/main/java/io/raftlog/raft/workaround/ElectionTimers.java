@@ -8,7 +8,7 @@ import org.apache.ratis.server.RaftServer;
 
 /**
  * Restarts the election timer of a follower, as an append of its leader does. One heartbeat for many groups needs
- * this, and so do groups whose elections take turns.
+ * this, and so do groups whose elections are postponed.
  *
  * <p>Defect: there is no public call for it.
  * Ratis 3.3.0 · Upstream: none found · Test: {@code QuietThreadsTest}
@@ -19,23 +19,23 @@ public final class ElectionTimers {
     private static final String SERVER = "org.apache.ratis.server.impl.RaftServerImpl";
     private static final String REASON = "org.apache.ratis.server.impl.FollowerState$UpdateType";
     /** The only reason without side effects: the others start or end an operation that delays elections. */
-    private static final String HEARD = "REQUEST_VOTE";
+    private static final String UPDATE_TYPE = "REQUEST_VOTE";
 
-    private final MethodHandle heard;
+    private final MethodHandle updateLastRpcTime;
 
-    private ElectionTimers(MethodHandle heard) {
-        this.heard = heard;
+    private ElectionTimers(MethodHandle updateLastRpcTime) {
+        this.updateLastRpcTime = updateLastRpcTime;
     }
 
     /** Throws if this version of Ratis is not supported. */
-    public static ElectionTimers ofThisRatis() {
+    public static ElectionTimers create() {
         try {
             Class<?> server = Class.forName(SERVER);
             Class<?> reason = Class.forName(REASON);
-            MethodHandles.Lookup within = MethodHandles.privateLookupIn(server, MethodHandles.lookup());
+            MethodHandles.Lookup lookup = MethodHandles.privateLookupIn(server, MethodHandles.lookup());
             MethodHandle update =
-                    within.findVirtual(server, "updateLastRpcTime", MethodType.methodType(Optional.class, reason));
-            Object type = within.findStaticGetter(reason, HEARD, reason).invoke();
+                    lookup.findVirtual(server, "updateLastRpcTime", MethodType.methodType(Optional.class, reason));
+            Object type = lookup.findStaticGetter(reason, UPDATE_TYPE, reason).invoke();
             return new ElectionTimers(MethodHandles.insertArguments(update, 1, type)
                     .asType(MethodType.methodType(Optional.class, RaftServer.Division.class)));
         } catch (Throwable e) {
@@ -44,9 +44,9 @@ public final class ElectionTimers {
     }
 
     /** Returns false if the replica is not a follower. */
-    public boolean putOff(RaftServer.Division replica) {
+    public boolean postpone(RaftServer.Division replica) {
         try {
-            return ((Optional<?>) heard.invokeExact(replica)).isPresent();
+            return ((Optional<?>) updateLastRpcTime.invokeExact(replica)).isPresent();
         } catch (RuntimeException | Error e) {
             throw e;
         } catch (Throwable e) {

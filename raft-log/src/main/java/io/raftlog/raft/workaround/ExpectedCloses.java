@@ -30,8 +30,8 @@ public final class ExpectedCloses {
         groups.add(groupId);
     }
 
-    /** The group is to stay open, unless the whole server closes. */
-    public void expectNoLonger(UUID groupId) {
+    /** The group must stay open from now on, unless the whole server closes. */
+    public void cancelExpectation(UUID groupId) {
         groups.remove(groupId);
         deleted.remove(groupId);
     }

@@ -11,14 +11,14 @@ import java.util.concurrent.TimeUnit;
  * <p>Part of {@link ApplySignal}. Thread-safe.
  */
 public final class LatchedSignal {
-    private final BlockingQueue<Boolean> given = new ArrayBlockingQueue<>(1);
+    private final BlockingQueue<Boolean> pending = new ArrayBlockingQueue<>(1);
 
-    public void give() {
-        given.offer(true);
+    public void signal() {
+        pending.offer(true);
     }
 
     /** Waits for a signal and consumes it. Returns false after a timeout. */
     public boolean await(long nanos) throws InterruptedException {
-        return given.poll(nanos, TimeUnit.NANOSECONDS) != null;
+        return pending.poll(nanos, TimeUnit.NANOSECONDS) != null;
     }
 }

@@ -34,7 +34,7 @@ public final class ListenerTimers {
     }
 
     /** Whether the calling thread is the election timer of a listener. */
-    public static boolean isOne() {
+    public static boolean isListenerTimer() {
         BooleanSupplier listening = LISTENING.get(Thread.currentThread().getName());
         return listening != null && listening.getAsBoolean();
     }

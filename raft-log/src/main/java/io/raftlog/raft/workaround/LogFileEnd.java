@@ -5,7 +5,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 /**
  * Ends the file that a group's Raft log is appended to, as Ratis does when the file is full or the term changes.
  *
- * <p>Defect: files end by the size of headers alone, which can stand for gigabytes of data, and only closed files are
+ * <p>Defect: files end by the size of headers alone, which can refer to gigabytes of data, and only closed files are
  * purged.
  * Ratis 3.3.0 · Upstream: none found · Test: {@code PurgedRaftLogTest}
  */

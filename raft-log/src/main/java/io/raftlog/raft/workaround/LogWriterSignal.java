@@ -16,7 +16,7 @@ import org.apache.ratis.server.RaftServer;
 @SuppressWarnings("WaitNotInLoop")
 public final class LogWriterSignal implements Condition {
     private static final long WHILE_OPEN_NANOS = TimeUnit.MINUTES.toNanos(1);
-    /** The group starts to close shortly before the thread has to end. */
+    /** The group starts to close shortly before the thread must exit, so the thread polls from then on. */
     private static final long WHILE_CLOSING_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final Object writer;

@@ -27,14 +27,14 @@ public final class RatisCandidate {
     }
 
     /** Throws if this version of Ratis is not supported. */
-    public static RatisCandidate ofThisRatis() {
+    public static RatisCandidate create() {
         try {
             Class<?> server = Class.forName(SERVER);
-            MethodHandles.Lookup within = MethodHandles.privateLookupIn(server, MethodHandles.lookup());
+            MethodHandles.Lookup lookup = MethodHandles.privateLookupIn(server, MethodHandles.lookup());
             return new RatisCandidate(
-                    within.findVirtual(server, "isRunning", MethodType.methodType(boolean.class))
+                    lookup.findVirtual(server, "isRunning", MethodType.methodType(boolean.class))
                             .asType(MethodType.methodType(boolean.class, RaftServer.Division.class)),
-                    within.findVirtual(server, "changeToCandidate", MethodType.methodType(void.class, boolean.class))
+                    lookup.findVirtual(server, "changeToCandidate", MethodType.methodType(void.class, boolean.class))
                             .asType(MethodType.methodType(void.class, RaftServer.Division.class, boolean.class)));
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("this version of Ratis has no known way to start an election", e);
@@ -52,8 +52,8 @@ public final class RatisCandidate {
     }
 
     /**
-     * If no leader is known, starts a pre-vote: asks the other members whether they know a leader and would vote for
-     * this replica. The term changes only after that. Returns whether it started.
+     * If no leader is known, starts a pre-vote (Raft dissertation §9.6). The term changes only after that. Returns
+     * whether it started.
      */
     public boolean startElectionIfLeaderless(RaftServer.Division division) {
         synchronized (division) {

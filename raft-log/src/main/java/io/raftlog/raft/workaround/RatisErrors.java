@@ -28,7 +28,7 @@ public final class RatisErrors extends AppenderBase<ILoggingEvent> implements Au
             "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogWorker",
             // Writes the file with the group's members.
             "org.apache.ratis.server.storage.RaftStorage",
-            // Writes a candidate's term and vote. It logs other failures too, see isLossOfAWrite.
+            // Writes a candidate's term and vote. It logs other failures too, see isLostWrite.
             "org.apache.ratis.server.impl.LeaderElection");
 
     private final String threads;
@@ -64,9 +64,9 @@ public final class RatisErrors extends AppenderBase<ILoggingEvent> implements Au
     protected void append(ILoggingEvent event) {
         if (event.getLevel().isGreaterOrEqual(Level.ERROR)
                 && event.getThreadName().startsWith(threads)
-                && isLossOfAWrite(event)
+                && isLostWrite(event)
                 && !closes.expectsAll()
-                && !tellsOfADeletedGroup(event.getFormattedMessage())) {
+                && !mentionsDeletedGroup(event.getFormattedMessage())) {
             failStop.halt("Ratis lost a write: " + event.getFormattedMessage(), causeOf(event));
         }
     }
@@ -75,13 +75,13 @@ public final class RatisErrors extends AppenderBase<ILoggingEvent> implements Au
      * A leader's call or an election may still be running when its group is deleted, and then find no directory.
      * Messages name a group by its directory, either by the name on disk or as Ratis prints it.
      */
-    private boolean tellsOfADeletedGroup(String message) {
+    private boolean mentionsDeletedGroup(String message) {
         return closes.expectsDeletionOf(group -> message.contains(group.toString())
                 || message.contains(RaftGroupId.valueOf(group).toString()));
     }
 
-    /** An election can fail in other ways, but not while it writes. */
-    private static boolean isLossOfAWrite(ILoggingEvent event) {
+    /** The election logger also reports failures other than writes. Only an I/O error means a lost write. */
+    private static boolean isLostWrite(ILoggingEvent event) {
         return !event.getLoggerName().endsWith("LeaderElection")
                 || (causeOf(event) instanceof IOException failure && !(failure instanceof RaftException));
     }

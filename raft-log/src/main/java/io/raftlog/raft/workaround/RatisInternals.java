@@ -39,23 +39,23 @@ final class RatisInternals {
     /**
      * Replaces a field's value by our own part, unless that was done before. Threads may use the old value for a while.
      *
-     * @param made creates the new part from the old one
+     * @param factory creates the new part from the old one
      * @return the part that is there now
      */
-    static <T> T replace(Object owner, String name, Class<T> ours, Function<Object, T> made)
+    static <T> T replace(Object owner, String name, Class<T> type, Function<Object, T> factory)
             throws ReflectiveOperationException {
-        return replace(owner.getClass(), owner, name, ours, made);
+        return replace(owner.getClass(), owner, name, type, factory);
     }
 
     /** @param declaring the class of {@code owner}, or one above it, that has the field */
-    static <T> T replace(Class<?> declaring, Object owner, String name, Class<T> ours, Function<Object, T> made)
+    static <T> T replace(Class<?> declaring, Object owner, String name, Class<T> type, Function<Object, T> factory)
             throws ReflectiveOperationException {
         Field field = field(declaring, name);
         Object before = field.get(owner);
-        if (ours.isInstance(before)) {
-            return ours.cast(before);
+        if (type.isInstance(before)) {
+            return type.cast(before);
         }
-        T part = made.apply(before);
+        T part = factory.apply(before);
         field.set(owner, part);
         return part;
     }

@@ -12,18 +12,18 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * <p>Part of {@link VoteBackup}. Immutable.
  *
  * @param members the entry that names them; empty if there was none yet
- * @param membersLeftOut there were too many of them to be copied
+ * @param membersOmitted whether the members were too large for the backup
  */
-public record SavedVote(Vote vote, Optional<ByteString> members, boolean membersLeftOut) {
+public record SavedVote(Vote vote, Optional<ByteString> members, boolean membersOmitted) {
     public static final SavedVote NOTHING = new SavedVote(Vote.NONE, Optional.empty(), false);
 
     private static final int NO_MEMBERS = -1;
-    private static final int LEFT_OUT = -2;
+    private static final int OMITTED = -2;
 
-    /** @param mostBytes largest size that {@link #writeTo} may need */
-    static SavedVote of(Vote vote, Optional<ByteString> members, int mostBytes) {
+    /** @param maxBytes largest size that {@link #writeTo} may need */
+    static SavedVote of(Vote vote, Optional<ByteString> members, int maxBytes) {
         var whole = new SavedVote(vote, members, false);
-        return whole.bytes() <= mostBytes ? whole : new SavedVote(vote, Optional.empty(), true);
+        return whole.bytes() <= maxBytes ? whole : new SavedVote(vote, Optional.empty(), true);
     }
 
     private int bytes() {
@@ -37,10 +37,7 @@ public record SavedVote(Vote vote, Optional<ByteString> members, boolean members
         ByteString votedFor = ByteString.copyFromUtf8(vote.votedFor());
         slot.putLong(vote.term())
                 .putInt(votedFor.size())
-                .putInt(
-                        membersLeftOut
-                                ? LEFT_OUT
-                                : members.map(ByteString::size).orElse(NO_MEMBERS))
+                .putInt(membersOmitted ? OMITTED : members.map(ByteString::size).orElse(NO_MEMBERS))
                 .put(votedFor.asReadOnlyByteBuffer());
         members.ifPresent(entry -> slot.put(entry.asReadOnlyByteBuffer()));
     }
@@ -55,7 +52,7 @@ public record SavedVote(Vote vote, Optional<ByteString> members, boolean members
                     term, StandardCharsets.UTF_8.decode(slice(slot, nameBytes)).toString());
             return Optional.of(
                     memberBytes < 0
-                            ? new SavedVote(vote, Optional.empty(), memberBytes == LEFT_OUT)
+                            ? new SavedVote(vote, Optional.empty(), memberBytes == OMITTED)
                             : new SavedVote(vote, Optional.of(ByteString.copyFrom(slice(slot, memberBytes))), false));
         } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
             return Optional.empty();

@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes files durable that Ratis created or renamed in a directory. Without changes it costs a look at the directory's
- * time.
+ * Makes files durable that Ratis created or renamed in a directory. If nothing changed, it only reads the directory's
+ * modification time.
  *
  * <p>Defect: votes and log files are renamed into place without a sync of the directory.
  * Ratis 3.3.0 · Upstream: none found · Test: {@code SyncedDirectoryTest}

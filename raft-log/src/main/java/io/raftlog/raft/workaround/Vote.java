@@ -22,7 +22,7 @@ public record Vote(long term, String votedFor) {
     private static final String TERM = "term";
     private static final String VOTED_FOR = "votedFor";
     /** Member names are node ids of a few characters. */
-    private static final int LONGEST_NAME = 200;
+    private static final int MAX_NAME_LENGTH = 200;
 
     /**
      * Parses Ratis' file.
@@ -37,7 +37,7 @@ public record Vote(long term, String votedFor) {
         if (term == null || votedFor == null) {
             throw new IllegalArgumentException("it has no term or no vote");
         }
-        if (votedFor.length() > LONGEST_NAME) {
+        if (votedFor.length() > MAX_NAME_LENGTH) {
             throw new IllegalArgumentException("the name of a member has " + votedFor.length() + " characters");
         }
         try {

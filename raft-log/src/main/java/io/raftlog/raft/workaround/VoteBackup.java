@@ -25,11 +25,11 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
  * Ratis 3.3.0 · Upstream: none found for the files, second vote caused by RATIS-1995 · Test: {@code TornVotesTest},
  * {@code VoteBackupProperties}
  *
- * <p>A vote is in the copy before any other node is told of it. So if the copy is older than the Raft log, this
+ * <p>A vote is in the copy before it is sent to any other node. So if the copy is older than the Raft log, this
  * replica has sent no vote in the terms between. Within a term the vote in the copy never changes. A vote is sent only
  * if the copy confirms it, so there is one in each term (Raft, section 5.2).
  *
- * <p>The file has its final size from the beginning, so a full disk takes every change. Two slots of 8 KiB are written
+ * <p>The file has its final size from the beginning, so writes succeed on a full disk. Two slots of 8 KiB are written
  * in turn:
  *
  * <pre>
@@ -53,22 +53,22 @@ public final class VoteBackup {
     private static final int SEQUENCE_AT = VERSION_AT + Integer.BYTES;
     private static final int CONTENT_AT = SEQUENCE_AT + Long.BYTES;
     private static final int CRC_AT = SLOT_BYTES - Integer.BYTES;
-    private static final int MOST_BYTES = CRC_AT - CONTENT_AT;
+    private static final int MAX_BYTES = CRC_AT - CONTENT_AT;
     private static final Slot NO_SLOT = new Slot(-1, SavedVote.NOTHING);
 
     private final Disk disk;
     private final Path directory;
     private Slot newest;
-    /** Both slots were written, so the file need not grow any more. */
-    private boolean whole;
+    /** Whether both slots were written, so that the file has its final size. */
+    private boolean allocated;
 
     private record Slot(long sequence, SavedVote content) {}
 
-    private VoteBackup(Disk disk, Path directory, Slot newest, boolean whole) {
+    private VoteBackup(Disk disk, Path directory, Slot newest, boolean allocated) {
         this.disk = disk;
         this.directory = directory;
         this.newest = newest;
-        this.whole = whole;
+        this.allocated = allocated;
     }
 
     /** Reads the backup in a group's directory; changes nothing. */
@@ -78,13 +78,13 @@ public final class VoteBackup {
         if (bytes.isEmpty()) {
             return new VoteBackupContent.Unreadable(path + " is missing");
         }
-        List<Slot> sound = soundSlots(path, bytes.get());
-        if (sound.isEmpty()) {
+        List<Slot> valid = validSlots(path, bytes.get());
+        if (valid.isEmpty()) {
             return new VoteBackupContent.Unreadable(path + " is damaged");
         }
         return new VoteBackupContent.Of(
-                newest(sound).content(),
-                sound.size() == 2 ? Optional.empty() : Optional.of("one half of " + path + " is damaged"));
+                newest(valid).content(),
+                valid.size() == 2 ? Optional.empty() : Optional.of("one half of " + path + " is damaged"));
     }
 
     /**
@@ -99,9 +99,9 @@ public final class VoteBackup {
 
     /** Like {@link #open}, without reading the original files. */
     static VoteBackup at(Disk disk, Path directory) throws IOException {
-        List<Slot> sound =
-                soundSlots(directory.resolve(FILE), bytes(disk, directory).orElse(ByteBuffer.allocate(0)));
-        return new VoteBackup(disk, directory, newest(sound), sound.size() == 2);
+        List<Slot> valid =
+                validSlots(directory.resolve(FILE), bytes(disk, directory).orElse(ByteBuffer.allocate(0)));
+        return new VoteBackup(disk, directory, newest(valid), valid.size() == 2);
     }
 
     /** The two slots, as far as they exist; bytes after them are ignored. Empty if there is no file. */
@@ -116,12 +116,12 @@ public final class VoteBackup {
         return Optional.of(bytes.flip());
     }
 
-    private static Slot newest(List<Slot> sound) {
-        return sound.stream().max(Comparator.comparingLong(Slot::sequence)).orElse(NO_SLOT);
+    private static Slot newest(List<Slot> valid) {
+        return valid.stream().max(Comparator.comparingLong(Slot::sequence)).orElse(NO_SLOT);
     }
 
-    private static List<Slot> soundSlots(Path path, ByteBuffer bytes) throws NewerFormatException {
-        var sound = new ArrayList<Slot>();
+    private static List<Slot> validSlots(Path path, ByteBuffer bytes) throws NewerFormatException {
+        var valid = new ArrayList<Slot>();
         for (int at = 0; at + SLOT_BYTES <= bytes.limit(); at += SLOT_BYTES) {
             ByteBuffer slot = bytes.slice(at, SLOT_BYTES);
             if (!slot.slice(0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC))
@@ -131,10 +131,10 @@ public final class VoteBackup {
             if (slot.getInt(VERSION_AT) > VERSION) {
                 throw new NewerFormatException(path, slot.getInt(VERSION_AT), VERSION);
             }
-            SavedVote.readFrom(slot.slice(CONTENT_AT, MOST_BYTES))
-                    .ifPresent(content -> sound.add(new Slot(slot.getLong(SEQUENCE_AT), content)));
+            SavedVote.readFrom(slot.slice(CONTENT_AT, MAX_BYTES))
+                    .ifPresent(content -> valid.add(new Slot(slot.getLong(SEQUENCE_AT), content)));
         }
-        return sound;
+        return valid;
     }
 
     /**
@@ -150,13 +150,12 @@ public final class VoteBackup {
         if (files.problem().isPresent()) {
             throw new IOException(files.problem().get());
         }
-        Vote copied = newest.content().vote();
-        if (files.vote().term() < copied.term()) {
-            throw new IOException(
-                    "raft-meta in " + current + " has " + files.vote() + ", but its backup has " + copied);
+        Vote saved = newest.content().vote();
+        if (files.vote().term() < saved.term()) {
+            throw new IOException("raft-meta in " + current + " has " + files.vote() + ", but its backup has " + saved);
         }
-        Vote vote = copied.isForgottenBy(files.vote()) ? copied : files.vote();
-        keep(SavedVote.of(vote, files.members(), MOST_BYTES));
+        Vote vote = saved.isForgottenBy(files.vote()) ? saved : files.vote();
+        save(SavedVote.of(vote, files.members(), MAX_BYTES));
     }
 
     /**
@@ -165,7 +164,7 @@ public final class VoteBackup {
      */
     public synchronized boolean confirms(long term, String votedFor) throws IOException {
         if (term < newest.content().vote().term()) {
-            // The file may have an older vote: Ratis writes it without a lock, so two writes may change places.
+            // The file may have an older vote: Ratis writes it without a lock, so two writes may be reordered.
             return false;
         }
         settle();
@@ -173,8 +172,8 @@ public final class VoteBackup {
     }
 
     /** Durable when this returns. */
-    public synchronized void keep(SavedVote content) throws IOException {
-        if (!whole) {
+    public synchronized void save(SavedVote content) throws IOException {
+        if (!allocated) {
             writeBoth(content);
         } else if (!content.equals(newest.content())) {
             write(content);
@@ -194,7 +193,7 @@ public final class VoteBackup {
         }
         disk.syncDirectory(directory);
         newest = last;
-        whole = true;
+        allocated = true;
     }
 
     private void write(SavedVote content) throws IOException {
@@ -217,7 +216,7 @@ public final class VoteBackup {
     }
 
     /** Whether the backup has these members, whichever entry names them. */
-    public synchronized boolean names(RaftConfigurationProto members) {
+    public synchronized boolean hasMembers(RaftConfigurationProto members) {
         try {
             return newest.content().members().isPresent()
                     && LogEntryProto.parseFrom(newest.content().members().get())

@@ -3,7 +3,7 @@ package io.raftlog.raft.workaround;
 import java.util.Optional;
 
 /**
- * What a replica's second copy of its vote says.
+ * The result of reading a replica's vote backup.
  *
  * <p>Part of {@link VoteBackup}.
  */
@@ -15,7 +15,7 @@ public sealed interface VoteBackupContent {
     /**
      * The backup.
      *
-     * @param doubt why a later one may have been lost; empty if this is certainly the last one
+     * @param doubt why a later vote may have been lost; empty if this is certainly the latest
      */
-    record Of(SavedVote copied, Optional<String> doubt) implements VoteBackupContent {}
+    record Of(SavedVote saved, Optional<String> doubt) implements VoteBackupContent {}
 }

@@ -16,11 +16,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
  *
  * <p>Part of {@link VoteBackup}. Immutable.
  *
- * @param absent neither is there: the directory was never a replica's, or is one no more
- * @param vote means nothing if there is a problem with it
- * @param members the entry of the Raft log that named them last; empty if there was none yet, or it cannot be relied
- *     on
- * @param crc over both files, to tell whether they are what they were
+ * @param absent whether both files are missing
+ * @param vote undefined if there is a {@code voteProblem}
+ * @param members the entry of the Raft log that named them last; empty if there was none yet, or it cannot be relied on
+ * @param crc the CRC of both files, to detect changes
  * @param voteProblem why term and vote cannot be relied on
  * @param membersProblem why the members cannot be relied on
  */
@@ -34,7 +33,7 @@ public record VoteFiles(
     private static final String VOTE = "raft-meta";
     private static final String MEMBERS = "raft-meta.conf";
     /** Largest size of either file; normally they have a few lines. */
-    private static final int MOST_BYTES = 64 << 10;
+    private static final int MAX_BYTES = 64 << 10;
 
     private static final VoteFiles ABSENT =
             new VoteFiles(true, Vote.NONE, Optional.empty(), 0, Optional.empty(), Optional.empty());
@@ -75,7 +74,7 @@ public record VoteFiles(
             return new Part<>(Vote.NONE, Optional.of(file + " is missing, so this replica has forgotten its votes"));
         }
         try {
-            byte[] bytes = SmallFile.read(file, MOST_BYTES);
+            byte[] bytes = SmallFile.read(file, MAX_BYTES);
             crc.update(bytes);
             return Part.of(Vote.parse(bytes));
         } catch (CorruptLogException e) {
@@ -90,7 +89,7 @@ public record VoteFiles(
             return Part.of(Optional.empty());
         }
         try {
-            byte[] bytes = SmallFile.read(file, MOST_BYTES);
+            byte[] bytes = SmallFile.read(file, MAX_BYTES);
             crc.update(bytes);
             // An empty file parses too: that is what is left after a write to a full disk.
             return LogEntryProto.parseFrom(bytes).hasConfigurationEntry()

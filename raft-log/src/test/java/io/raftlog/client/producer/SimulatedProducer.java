@@ -86,7 +86,7 @@ public final class SimulatedProducer {
         lane.appended(sent.batch, sent.attempt, baseOffset, duplicate);
     }
 
-    /** @return whether to ask another node */
+    /** Returns whether the producer must look for another leader. */
     public boolean refused(Sent sent, Refusal refusal) {
         return lane.refused(sent.batch, sent.attempt, Failure.of(refusal.code(), refusal.message()))
                 == Next.FIND_LEADER;

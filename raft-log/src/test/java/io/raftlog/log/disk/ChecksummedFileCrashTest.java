@@ -17,7 +17,7 @@ class ChecksummedFileCrashTest {
     private static final int STATES = 10_000;
 
     private final SimulatedDisk disk = new SimulatedDisk();
-    private final Random chance = new Random(17);
+    private final Random random = new Random(17);
 
     ChecksummedFileCrashTest() {
         disk.createDirectories(DIRECTORY);
@@ -32,7 +32,7 @@ class ChecksummedFileCrashTest {
             String old = before;
             int[] explored = {0};
             disk.beforeEachStep(operation -> {
-                for (SimulatedDisk state : CrashStates.of(disk).atMost(STATES, chance)) {
+                for (SimulatedDisk state : CrashStates.of(disk).atMost(STATES, random)) {
                     assertThat(read(state)).as("before %s", operation).isIn(Optional.of(old), Optional.of(content));
                     explored[0]++;
                 }
@@ -49,7 +49,7 @@ class ChecksummedFileCrashTest {
         for (String content : new String[] {"one", "two, longer", "3"}) {
             write(content);
 
-            for (SimulatedDisk state : CrashStates.of(disk).atMost(STATES, chance)) {
+            for (SimulatedDisk state : CrashStates.of(disk).atMost(STATES, random)) {
                 assertThat(read(state)).contains(content);
             }
         }
@@ -59,7 +59,7 @@ class ChecksummedFileCrashTest {
     void afterACrashDuringAWriteTheNextWriteSucceeds() throws Exception {
         write("one");
         disk.beforeEachStep(operation -> {
-            for (SimulatedDisk state : CrashStates.of(disk).atMost(STATES, chance)) {
+            for (SimulatedDisk state : CrashStates.of(disk).atMost(STATES, random)) {
                 file(state).write(UTF_8.encode("after"));
                 assertThat(read(CrashStates.of(state).worst()))
                         .as("before %s", operation)
@@ -76,7 +76,7 @@ class ChecksummedFileCrashTest {
 
         assertThatThrownBy(() -> write("two")).isInstanceOf(IOException.class);
 
-        for (SimulatedDisk state : CrashStates.of(disk).atMost(STATES, chance)) {
+        for (SimulatedDisk state : CrashStates.of(disk).atMost(STATES, random)) {
             assertThat(read(state)).contains("one");
         }
     }

@@ -84,7 +84,7 @@ class ChecksummedFileProperties {
     }
 
     @Example
-    void aNewerFormatIsRefusedByName() throws IOException {
+    void aNewerFormatIsRefusedWithBothVersions() throws IOException {
         new ChecksummedFile(disk, PATH, MAGIC, VERSION + 1).write(ByteBuffer.allocate(5));
 
         assertThatThrownBy(file::read)
@@ -102,7 +102,7 @@ class ChecksummedFileProperties {
     }
 
     @Example
-    void anEmptyContentIsAContent() throws IOException {
+    void emptyContentDiffersFromAMissingFile() throws IOException {
         file.write(ByteBuffer.allocate(0));
 
         Optional<ByteBuffer> found = file.read();

@@ -18,7 +18,7 @@ import java.util.random.RandomGenerator;
  * All states in which a power cut at this moment can leave a disk: everything durable, and any subset of the other
  * changes, in their order. A write may also be torn.
  *
- * <p>Three kinds of torn writes stand for all: only the first half; only the second half, after zeros; only the length,
+ * <p>Three kinds of torn writes are modelled: only the first half; only the second half, after zeros; only the length,
  * with zeros as bytes.
  *
  * <p>Immutable; taken before the disk changes again.
@@ -28,8 +28,8 @@ public final class CrashStates {
     private static final int WHOLE = 1;
     private static final int FIRST_HALF = 2;
     private static final int SECOND_HALF = 3;
-    private static final int LENGTH_ALONE = 4;
-    private static final int WAYS_TO_WRITE = 5;
+    private static final int LENGTH_ONLY = 4;
+    private static final int WRITE_OUTCOMES = 5;
 
     private final Set<Path> directories;
     private final Map<Path, Content> durableNames;
@@ -58,7 +58,7 @@ public final class CrashStates {
     long count() {
         long count = 1;
         for (Change change : pending) {
-            count = Math.min(Long.MAX_VALUE / WAYS_TO_WRITE, count) * ways(change);
+            count = Math.min(Long.MAX_VALUE / WRITE_OUTCOMES, count) * outcomes(change);
         }
         return count;
     }
@@ -75,20 +75,20 @@ public final class CrashStates {
         return state(choice);
     }
 
-    public SimulatedDisk any(RandomGenerator chance) {
+    public SimulatedDisk any(RandomGenerator random) {
         return state(pending.stream()
-                .mapToInt(change -> chance.nextInt(ways(change)))
+                .mapToInt(change -> random.nextInt(outcomes(change)))
                 .toArray());
     }
 
     /** All states; if there are too many, the best, the worst and a random choice of the others. */
-    public List<SimulatedDisk> atMost(int limit, RandomGenerator chance) {
+    public List<SimulatedDisk> atMost(int limit, RandomGenerator random) {
         List<SimulatedDisk> states = new ArrayList<>();
         if (count() > limit) {
             states.add(worst());
             states.add(best());
             while (states.size() < limit) {
-                states.add(any(chance));
+                states.add(any(random));
             }
             return states;
         }
@@ -101,29 +101,29 @@ public final class CrashStates {
 
     /** Counts up, with a different base for each digit; false after the last combination. */
     private boolean next(int[] choice) {
-        for (int place = 0; place < choice.length; place++) {
-            choice[place]++;
-            if (choice[place] < ways(pending.get(place))) {
+        for (int digit = 0; digit < choice.length; digit++) {
+            choice[digit]++;
+            if (choice[digit] < outcomes(pending.get(digit))) {
                 return true;
             }
-            choice[place] = 0;
+            choice[digit] = 0;
         }
         return false;
     }
 
-    private static int ways(Change change) {
-        return change instanceof Write ? WAYS_TO_WRITE : 2;
+    private static int outcomes(Change change) {
+        return change instanceof Write ? WRITE_OUTCOMES : 2;
     }
 
-    private static byte[] arrived(byte[] before, Write write, int way) {
+    private static byte[] afterWrite(byte[] before, Write write, int outcome) {
         int length = write.bytes().length;
         int half = length / 2;
-        return switch (way) {
+        return switch (outcome) {
             case WHOLE -> SimulatedDisk.written(before, write.position(), write.bytes(), 0, length, length);
             case FIRST_HALF -> SimulatedDisk.written(before, write.position(), write.bytes(), 0, half, half);
             case SECOND_HALF -> SimulatedDisk.written(before, write.position(), write.bytes(), half, length, length);
-            case LENGTH_ALONE -> SimulatedDisk.written(before, write.position(), write.bytes(), 0, 0, length);
-            default -> throw new AssertionError(way);
+            case LENGTH_ONLY -> SimulatedDisk.written(before, write.position(), write.bytes(), 0, 0, length);
+            default -> throw new AssertionError(outcome);
         };
     }
 
@@ -136,8 +136,8 @@ public final class CrashStates {
                 continue;
             }
             if (change instanceof Write write) {
-                int way = choice[i];
-                bytes.computeIfPresent(write.file(), (file, before) -> arrived(before, write, way));
+                int outcome = choice[i];
+                bytes.computeIfPresent(write.file(), (file, before) -> afterWrite(before, write, outcome));
             } else if (change instanceof Resize resize) {
                 bytes.computeIfPresent(
                         resize.file(),

@@ -41,8 +41,8 @@ final class MemoryContent implements SeedContent {
     }
 
     @Override
-    public void read(int place, ByteBuffer target, long position) {
-        byte[] bytes = files.get(manifest.files().get(place).name());
+    public void read(int index, ByteBuffer target, long position) {
+        byte[] bytes = files.get(manifest.files().get(index).name());
         target.put(bytes, (int) position, target.remaining());
     }
 }

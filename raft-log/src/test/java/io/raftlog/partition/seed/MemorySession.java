@@ -7,7 +7,7 @@ import java.util.function.UnaryOperator;
 final class MemorySession implements SeedSource.Session {
     private final SeedContent content;
     private final SeedReader reader;
-    private final UnaryOperator<SeedChunk> onTheWay;
+    private final UnaryOperator<SeedChunk> inTransit;
     private int chunksUntilBreak;
     private long bytesSent;
 
@@ -15,11 +15,11 @@ final class MemorySession implements SeedSource.Session {
         this(content, chunkBytes, Integer.MAX_VALUE, chunk -> chunk);
     }
 
-    MemorySession(SeedContent content, int chunkBytes, int chunksUntilBreak, UnaryOperator<SeedChunk> onTheWay) {
+    MemorySession(SeedContent content, int chunkBytes, int chunksUntilBreak, UnaryOperator<SeedChunk> inTransit) {
         this.content = content;
         this.reader = new SeedReader(content, chunkBytes);
         this.chunksUntilBreak = chunksUntilBreak;
-        this.onTheWay = onTheWay;
+        this.inTransit = inTransit;
     }
 
     long bytesSent() {
@@ -41,7 +41,7 @@ final class MemorySession implements SeedSource.Session {
         if (chunksUntilBreak-- <= 0) {
             throw new SeedUnavailableException("the connection broke");
         }
-        SeedChunk chunk = onTheWay.apply(reader.next());
+        SeedChunk chunk = inTransit.apply(reader.next());
         bytesSent += chunk.bytes().remaining();
         return chunk;
     }

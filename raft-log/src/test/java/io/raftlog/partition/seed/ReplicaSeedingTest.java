@@ -16,12 +16,12 @@ class ReplicaSeedingTest {
     @TempDir
     private Path folder;
 
-    /** The leader's files may be damaged and stay so. */
+    /** The damage of the first source may be permanent. */
     @Test
     void afterAFailedAttemptTheNextNodeIsTried() throws Exception {
-        List<Integer> asked = new CopyOnWriteArrayList<>();
+        List<Integer> sources = new CopyOnWriteArrayList<>();
         SeedSource source = (nodeId, group, atLeastIndex) -> {
-            asked.add(nodeId);
+            sources.add(nodeId);
             throw new IOException("damaged");
         };
 
@@ -32,9 +32,9 @@ class ReplicaSeedingTest {
                 () -> Long.MAX_VALUE,
                 Runnable::run,
                 (directory, manifest, wanted) -> {})) {
-            await().until(() -> seeding.ready(List.of(2, 3), 7).isEmpty() && asked.size() >= 3);
+            await().until(() -> seeding.ready(List.of(2, 3), 7).isEmpty() && sources.size() >= 3);
         }
 
-        assertThat(asked).startsWith(2, 3, 2);
+        assertThat(sources).startsWith(2, 3, 2);
     }
 }

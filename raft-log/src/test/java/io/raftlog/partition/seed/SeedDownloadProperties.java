@@ -44,7 +44,7 @@ class SeedDownloadProperties {
         BYTE_FLIPPED,
         POSITION_MOVED,
         ENDS_EARLY,
-        GOES_ON,
+        ENDS_LATE,
         WRONG_FILE_CRC
     }
 
@@ -105,9 +105,9 @@ class SeedDownloadProperties {
 
     @Property(tries = 100)
     void receivedDataIsNotSentAgainAfterTheConnectionBroke(
-            @ForAll("attempts") List<Attempt> attempts, @ForAll Random chance) throws IOException {
+            @ForAll("attempts") List<Attempt> attempts, @ForAll Random random) throws IOException {
         MemoryContent content = content(attempts.get(0));
-        int chunks = 1 + chance.nextInt(1 + (int) (content.manifest().totalBytes() / CHUNK_BYTES));
+        int chunks = 1 + random.nextInt(1 + (int) (content.manifest().totalBytes() / CHUNK_BYTES));
         var broken = new MemorySession(content, CHUNK_BYTES, chunks, chunk -> chunk);
         boolean complete = run(new CrashingDisk(Integer.MAX_VALUE), broken).isPresent();
         var second = new MemorySession(content, CHUNK_BYTES);
@@ -163,13 +163,13 @@ class SeedDownloadProperties {
 
     private static MemorySession session(MemoryContent content, Attempt attempt) {
         var counter = new int[1];
-        UnaryOperator<SeedChunk> onTheWay =
-                chunk -> counter[0]++ == attempt.when() ? spoilt(chunk, attempt.fault()) : chunk;
+        UnaryOperator<SeedChunk> inTransit =
+                chunk -> counter[0]++ == attempt.when() ? corrupted(chunk, attempt.fault()) : chunk;
         int breakAfter = attempt.fault() == Fault.CONNECTION_BREAKS ? attempt.when() : Integer.MAX_VALUE;
-        return new MemorySession(content, CHUNK_BYTES, breakAfter, onTheWay);
+        return new MemorySession(content, CHUNK_BYTES, breakAfter, inTransit);
     }
 
-    private static SeedChunk spoilt(SeedChunk chunk, Fault fault) {
+    private static SeedChunk corrupted(SeedChunk chunk, Fault fault) {
         ByteBuffer bytes = ByteBuffer.allocate(chunk.bytes().remaining() + 1)
                 .put(chunk.bytes().duplicate())
                 .put((byte) 1)
@@ -187,7 +187,7 @@ class SeedDownloadProperties {
             case POSITION_MOVED ->
                 new SeedChunk(chunk.position() + 1, chunk.bytes(), chunk.crc(), chunk.last(), chunk.fileCrc());
             case ENDS_EARLY -> new SeedChunk(chunk.position(), chunk.bytes(), chunk.crc(), true, chunk.fileCrc());
-            case GOES_ON ->
+            case ENDS_LATE ->
                 chunk.last()
                         ? new SeedChunk(chunk.position(), chunk.bytes(), chunk.crc(), false, 0)
                         : new SeedChunk(chunk.position(), bytes, crcOf(bytes), false, 0);

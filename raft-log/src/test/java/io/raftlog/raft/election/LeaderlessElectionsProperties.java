@@ -19,8 +19,8 @@ import net.jqwik.api.constraints.IntRange;
 class LeaderlessElectionsProperties {
     @Property(tries = 300)
     void aGroupWithAMajorityElectsALeaderInBoundedTime(
-            @ForAll long seed, @ForAll @IntRange(min = 1, max = 80) int slowestMs, @ForAll boolean five) {
-        SimulatedVotes votes = new SimulatedVotes(five ? 5 : 3, slowestMs, new Random(seed));
+            @ForAll long seed, @ForAll @IntRange(min = 1, max = 80) int maxDelayMs, @ForAll boolean five) {
+        SimulatedVotes votes = new SimulatedVotes(five ? 5 : 3, maxDelayMs, new Random(seed));
         votes.kill(1);
 
         votes.runFor(10_000);
@@ -30,8 +30,8 @@ class LeaderlessElectionsProperties {
 
     @Property(tries = 300)
     void aLeaderThatDiesBeforeItsFirstMessageIsReplaced(
-            @ForAll long seed, @ForAll @IntRange(min = 1, max = 80) int slowestMs) {
-        SimulatedVotes votes = new SimulatedVotes(3, slowestMs, new Random(seed));
+            @ForAll long seed, @ForAll @IntRange(min = 1, max = 80) int maxDelayMs) {
+        SimulatedVotes votes = new SimulatedVotes(3, maxDelayMs, new Random(seed));
         votes.killTheFirstLeader();
 
         votes.runFor(10_000);
@@ -41,8 +41,8 @@ class LeaderlessElectionsProperties {
 
     @Property(tries = 300)
     void onceTheLeaderIsKnownNoNodeStartsAnElection(
-            @ForAll long seed, @ForAll @IntRange(min = 1, max = 80) int slowestMs) {
-        SimulatedVotes votes = new SimulatedVotes(3, slowestMs, new Random(seed));
+            @ForAll long seed, @ForAll @IntRange(min = 1, max = 80) int maxDelayMs) {
+        SimulatedVotes votes = new SimulatedVotes(3, maxDelayMs, new Random(seed));
         votes.runFor(10_000);
         long term = votes.term();
         int tries = votes.tries();
@@ -56,17 +56,17 @@ class LeaderlessElectionsProperties {
     /** A restarted node does not know the leader, and requests pre-votes until it does. */
     @Property(tries = 300)
     void aNodeThatDoesNotKnowTheLeaderDoesNotReplaceIt(
-            @ForAll long seed, @ForAll @IntRange(min = 1, max = 80) int slowestMs) {
-        SimulatedVotes votes = new SimulatedVotes(3, slowestMs, new Random(seed));
+            @ForAll long seed, @ForAll @IntRange(min = 1, max = 80) int maxDelayMs) {
+        SimulatedVotes votes = new SimulatedVotes(3, maxDelayMs, new Random(seed));
         votes.runFor(10_000);
         long term = votes.term();
         int tries = votes.tries();
 
-        votes.makeDeafToTheLeader(1);
+        votes.isolateFromLeader(1);
         votes.runFor(60_000);
 
         assertThat(votes.term()).isEqualTo(term);
-        // The leader knows that it leads.
+        // If node 1 is the leader, it starts no election.
         assertThat(votes.tries() - tries).isLessThan(25);
         assertThat(votes.leader().orElseThrow() == 1 || votes.tries() > tries).isTrue();
     }
@@ -74,26 +74,27 @@ class LeaderlessElectionsProperties {
     /** Their elections compete for the same machine. */
     @Property(tries = 100)
     void electionsWaitLongerWhenManyGroupsHaveNoLeader(@ForAll long seed) {
-        long beyondTheFirstPause = 1_001;
+        long beyondTheFirstBackoff = 1_001;
 
         List<UUID> alone = new LeaderlessElections(new Random(seed))
-                .decide(leaderless(1, beyondTheFirstPause))
+                .decide(leaderless(1, beyondTheFirstBackoff))
                 .start();
         List<UUID> amongMany = new LeaderlessElections(new Random(seed))
-                .decide(leaderless(34, beyondTheFirstPause))
+                .decide(leaderless(34, beyondTheFirstBackoff))
                 .start();
         List<UUID> later = new LeaderlessElections(new Random(seed))
-                .decide(leaderless(34, 2 * beyondTheFirstPause))
+                .decide(leaderless(34, 2 * beyondTheFirstBackoff))
                 .start();
 
         assertThat(alone).hasSize(1);
         assertThat(amongMany).isEmpty();
-        assertThat(later).hasSize(LeaderlessElections.AT_ONCE);
+        assertThat(later).hasSize(LeaderlessElections.MAX_CONCURRENT_ELECTIONS);
     }
 
-    /** After a start of all nodes. Otherwise none would end in time, and all would be repeated. */
+    /** After a start of all nodes. Without the limit, all elections would time out and be repeated. */
     @Property(tries = 5)
-    void aThousandGroupsTakeTurns(@ForAll long seed, @ForAll @IntRange(min = 1, max = 1_500) int electionMs) {
+    void aThousandGroupsElectWithLimitedConcurrency(
+            @ForAll long seed, @ForAll @IntRange(min = 1, max = 1_500) int electionMs) {
         var elections = new LeaderlessElections(new Random(seed));
         elections.prefer(new UUID(1, 999));
         Map<UUID, Long> candidates = new HashMap<>();
@@ -122,19 +123,20 @@ class LeaderlessElectionsProperties {
             }
             decision.start().forEach(group -> candidates.put(group, now));
 
-            assertThat(candidates).hasSizeLessThanOrEqualTo(LeaderlessElections.AT_ONCE);
+            assertThat(candidates).hasSizeLessThanOrEqualTo(LeaderlessElections.MAX_CONCURRENT_ELECTIONS);
             assertThat(candidates.size() + led.size() + decision.postpone().size())
                     .satisfiesAnyOf(
                             all -> assertThat(all).isEqualTo(1_000),
-                            all -> assertThat(1_000 - led.size()).isLessThanOrEqualTo(LeaderlessElections.AT_ONCE));
+                            all -> assertThat(1_000 - led.size())
+                                    .isLessThanOrEqualTo(LeaderlessElections.MAX_CONCURRENT_ELECTIONS));
         }
 
         assertThat(led).hasSize(1_000);
     }
 
-    /** Their majority may be down. */
+    /** The majority of such groups may be down. */
     @Property(tries = 20)
-    void electionsWithoutAnEndDoNotKeepOthersWaiting(@ForAll long seed) {
+    void stuckElectionsDoNotBlockOthers(@ForAll long seed) {
         var elections = new LeaderlessElections(new Random(seed));
         List<GroupLeadership> groups = Stream.concat(
                         leaderless(100, 5_000).stream()
@@ -145,14 +147,14 @@ class LeaderlessElectionsProperties {
                         leaderless(100, 5_000).stream())
                 .toList();
 
-        assertThat(elections.decide(groups).start()).hasSize(LeaderlessElections.AT_ONCE);
+        assertThat(elections.decide(groups).start()).hasSize(LeaderlessElections.MAX_CONCURRENT_ELECTIONS);
     }
 
     /** Elections without a majority fail, and are repeated. */
     @Property(tries = 20)
-    void eachGroupHasItsTurnThoughAllElectionsFail(@ForAll long seed) {
+    void noGroupStarvesEvenIfAllElectionsFail(@ForAll long seed) {
         var elections = new LeaderlessElections(new Random(seed));
-        List<GroupLeadership> groups = leaderless(20 * LeaderlessElections.AT_ONCE, 100_000);
+        List<GroupLeadership> groups = leaderless(20 * LeaderlessElections.MAX_CONCURRENT_ELECTIONS, 100_000);
         for (int round = 0; round < 3; round++) {
             Set<UUID> started = new HashSet<>();
             for (int turn = 0; turn < 20; turn++) {
@@ -192,7 +194,7 @@ class LeaderlessElectionsProperties {
     }
 
     @Property(tries = 100)
-    void theOtherMembersOfANewGroupHoldBackTheirElectionsForAWhile(@ForAll long seed) {
+    void theOtherMembersOfANewGroupPostponeTheirElections(@ForAll long seed) {
         var elections = new LeaderlessElections(new Random(seed));
         UUID group = new UUID(1, 0);
         elections.yieldFirst(group);
@@ -213,8 +215,8 @@ class LeaderlessElectionsProperties {
     }
 
     @Property(tries = 100)
-    void withoutAMajorityElectionsBecomeRare(@ForAll long seed, @ForAll @IntRange(min = 1, max = 80) int slowestMs) {
-        SimulatedVotes votes = new SimulatedVotes(3, slowestMs, new Random(seed));
+    void withoutAMajorityElectionsBecomeRare(@ForAll long seed, @ForAll @IntRange(min = 1, max = 80) int maxDelayMs) {
+        SimulatedVotes votes = new SimulatedVotes(3, maxDelayMs, new Random(seed));
         votes.kill(1);
         votes.kill(2);
 

@@ -18,7 +18,7 @@ import java.util.random.RandomGenerator;
  */
 final class SimulatedVotes {
     private static final UUID GROUP = new UUID(1, 1);
-    private static final int LOOK_EVERY_MS = 25;
+    private static final int POLL_INTERVAL_MS = 25;
     private static final int NONE = 0;
 
     private enum Role {
@@ -29,7 +29,7 @@ final class SimulatedVotes {
 
     private final class Member {
         private final int node;
-        private final long phase = random.nextLong(LOOK_EVERY_MS);
+        private final long phase = random.nextLong(POLL_INTERVAL_MS);
         private final LeaderlessElections elections = new LeaderlessElections(random);
         private Role role = Role.FOLLOWER;
         private long roleSinceMs;
@@ -37,7 +37,7 @@ final class SimulatedVotes {
         private int votedFor = NONE;
         private int leader = NONE;
         private boolean dead;
-        private boolean deaf;
+        private boolean isolated;
 
         Member(int node) {
             this.node = node;
@@ -65,8 +65,8 @@ final class SimulatedVotes {
             return new GroupLeadership(GROUP, state, nowMs - roleSinceMs);
         }
 
-        void look() {
-            if (!dead && nowMs % LOOK_EVERY_MS == phase) {
+        void poll() {
+            if (!dead && nowMs % POLL_INTERVAL_MS == phase) {
                 elections.decide(List.of(leadership())).start().forEach(group -> startElection());
             }
         }
@@ -79,15 +79,15 @@ final class SimulatedVotes {
     }
 
     private final RandomGenerator random;
-    private final int slowestMs;
+    private final int maxDelayMs;
     private final Map<Integer, Member> members = new TreeMap<>();
     private final TreeMap<Long, List<Runnable>> inFlight = new TreeMap<>();
     private boolean killTheFirst;
     private int tries;
     private long nowMs;
 
-    SimulatedVotes(int nodes, int slowestMs, RandomGenerator random) {
-        this.slowestMs = slowestMs;
+    SimulatedVotes(int nodes, int maxDelayMs, RandomGenerator random) {
+        this.maxDelayMs = maxDelayMs;
         this.random = random;
         for (int node = 1; node <= nodes; node++) {
             members.put(node, new Member(node));
@@ -102,11 +102,11 @@ final class SimulatedVotes {
         killTheFirst = true;
     }
 
-    /** It has forgotten the leader and hears nothing from it, as after a restart. Not for the leader itself. */
-    void makeDeafToTheLeader(int node) {
+    /** Makes a follower forget the leader and receive nothing from it, as after a restart. */
+    void isolateFromLeader(int node) {
         Member member = member(node);
         if (member.role != Role.LEADER) {
-            member.deaf = true;
+            member.isolated = true;
             member.leader = NONE;
             member.become(Role.FOLLOWER);
         }
@@ -117,7 +117,7 @@ final class SimulatedVotes {
             while (!inFlight.isEmpty() && inFlight.firstKey() <= nowMs) {
                 inFlight.pollFirstEntry().getValue().forEach(Runnable::run);
             }
-            members.values().forEach(Member::look);
+            members.values().forEach(Member::poll);
         }
     }
 
@@ -125,7 +125,7 @@ final class SimulatedVotes {
     OptionalInt leader() {
         Set<Integer> leaders = new HashSet<>();
         members.values().stream()
-                .filter(member -> !member.dead && !member.deaf)
+                .filter(member -> !member.dead && !member.isolated)
                 .forEach(member -> leaders.add(member.leader));
         return leaders.size() == 1 && !leaders.contains(NONE)
                 ? OptionalInt.of(leaders.iterator().next())
@@ -144,16 +144,16 @@ final class SimulatedVotes {
     /** One round of requests; the first round is the pre-vote. */
     private final class Ballot {
         private final Member candidate;
-        private final boolean beforehand;
+        private final boolean preVote;
         private final long term;
         private int yes = 1;
         private int no;
         private boolean over;
 
-        Ballot(Member candidate, boolean beforehand) {
+        Ballot(Member candidate, boolean preVote) {
             this.candidate = candidate;
-            this.beforehand = beforehand;
-            if (!beforehand) {
+            this.preVote = preVote;
+            if (!preVote) {
                 candidate.enter(candidate.term + 1);
                 candidate.votedFor = candidate.node;
                 candidate.become(Role.CANDIDATE);
@@ -162,16 +162,18 @@ final class SimulatedVotes {
         }
 
         void begin() {
-            members.values().stream().filter(voter -> voter != candidate).forEach(voter -> later(() -> ask(voter)));
+            members.values().stream()
+                    .filter(voter -> voter != candidate)
+                    .forEach(voter -> later(() -> requestVote(voter)));
         }
 
-        private void ask(Member voter) {
+        private void requestVote(Member voter) {
             if (voter.dead) {
                 // Its connection is refused.
                 later(() -> count(false));
                 return;
             }
-            boolean granted = beforehand ? wouldVote(voter) : votes(voter);
+            boolean granted = preVote ? wouldVote(voter) : votes(voter);
             later(() -> count(granted));
         }
 
@@ -205,7 +207,7 @@ final class SimulatedVotes {
         }
 
         private void won() {
-            if (beforehand) {
+            if (preVote) {
                 new Ballot(candidate, false).begin();
             } else if (killTheFirst) {
                 killTheFirst = false;
@@ -215,12 +217,12 @@ final class SimulatedVotes {
                 candidate.leader = candidate.node;
                 members.values().stream()
                         .filter(follower -> follower != candidate)
-                        .forEach(follower -> later(() -> hear(follower)));
+                        .forEach(follower -> later(() -> receiveHeartbeat(follower)));
             }
         }
 
-        private void hear(Member follower) {
-            if (!follower.deaf && term >= follower.term) {
+        private void receiveHeartbeat(Member follower) {
+            if (!follower.isolated && term >= follower.term) {
                 follower.enter(term);
                 follower.become(Role.FOLLOWER);
                 follower.leader = candidate.node;
@@ -229,7 +231,7 @@ final class SimulatedVotes {
     }
 
     private void later(Runnable message) {
-        long at = nowMs + random.nextLong(1, slowestMs + 1);
+        long at = nowMs + random.nextLong(1, maxDelayMs + 1);
         inFlight.computeIfAbsent(at, time -> new ArrayList<>()).add(message);
     }
 

@@ -1,8 +1,8 @@
 package io.raftlog.raft.gate;
 
-import static io.raftlog.raft.gate.CorruptionTableTest.Ending.EVERYTHING;
-import static io.raftlog.raft.gate.CorruptionTableTest.Ending.FOUND_WHEN_READ;
-import static io.raftlog.raft.gate.CorruptionTableTest.Ending.QUARANTINED;
+import static io.raftlog.raft.gate.CorruptionTableTest.Outcome.FOUND_WHEN_READ;
+import static io.raftlog.raft.gate.CorruptionTableTest.Outcome.INTACT;
+import static io.raftlog.raft.gate.CorruptionTableTest.Outcome.QUARANTINED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.raft.ReplicaHistory;
@@ -43,8 +43,8 @@ class CorruptionTableTest {
     @TempDir
     Path directory;
 
-    enum Ending {
-        EVERYTHING,
+    enum Outcome {
+        INTACT,
         QUARANTINED,
         /** Opens; the CRC reveals the damage when the record is read. */
         FOUND_WHEN_READ
@@ -54,8 +54,8 @@ class CorruptionTableTest {
         void of(ReplicaFiles files) throws IOException;
     }
 
-    record Row(String name, Mutation mutation, Ending afterKill, Ending afterStop) {
-        Row(String name, Mutation mutation, Ending always) {
+    record Row(String name, Mutation mutation, Outcome afterKill, Outcome afterStop) {
+        Row(String name, Mutation mutation, Outcome always) {
             this(name, mutation, always, always);
         }
 
@@ -88,7 +88,7 @@ class CorruptionTableTest {
 
     static Stream<Row> rows() {
         return Stream.of(
-                new Row("nothing happened", files -> {}, EVERYTHING),
+                new Row("nothing happened", files -> {}, INTACT),
                 new Row("one bit in a closed segment", files -> files.flip(files.closed(1), 500), QUARANTINED),
                 new Row("one bit in the open segment", files -> files.flip(files.open(), 500), QUARANTINED),
                 new Row(
@@ -109,13 +109,13 @@ class CorruptionTableTest {
                         files -> files.truncate(
                                 files.open(), files.entryEnds(files.open()).get(9)),
                         QUARANTINED,
-                        EVERYTHING),
+                        INTACT),
                 new Row(
                         "tail of the open segment zeroed",
                         files -> files.zero(
                                 files.open(), files.entryEnds(files.open()).get(9), 1 << 20),
                         QUARANTINED,
-                        EVERYTHING),
+                        INTACT),
                 new Row(
                         "a length that runs past the file's end",
                         files -> {
@@ -131,33 +131,33 @@ class CorruptionTableTest {
                             files.truncate(last, files.entryEnds(last).get(9));
                         },
                         QUARANTINED),
-                new Row("open segment deleted", files -> Files.delete(files.open()), QUARANTINED, EVERYTHING),
-                new Row("oldest segment deleted", files -> Files.delete(files.closed(0)), EVERYTHING),
-                new Row("middle segment deleted", files -> Files.delete(files.closed(1)), EVERYTHING),
+                new Row("open segment deleted", files -> Files.delete(files.open()), QUARANTINED, INTACT),
+                new Row("oldest segment deleted", files -> Files.delete(files.closed(0)), INTACT),
+                new Row("middle segment deleted", files -> Files.delete(files.closed(1)), INTACT),
                 new Row(
                         "middle segment short",
                         files -> files.truncate(
                                 files.closed(1),
                                 files.entryEnds(files.closed(1)).get(9)),
                         QUARANTINED),
-                new Row("an entry torn behind the last one", files -> files.tearBehindTheEnd(), EVERYTHING),
-                new Row("the next segment begun", files -> files.beginNextSegment(), EVERYTHING),
-                new Row("term raised in raft-meta", files -> files.setTerm(95), EVERYTHING, QUARANTINED),
+                new Row("a torn entry after the last one", files -> files.appendTornEntry(), INTACT),
+                new Row("the next segment begun", files -> files.beginNextSegment(), INTACT),
+                new Row("term raised in raft-meta", files -> files.setTerm(95), INTACT, QUARANTINED),
                 new Row("term lowered in raft-meta", files -> files.setTerm(1), QUARANTINED),
-                new Row("vote changed in raft-meta", files -> files.voteFor("n9"), EVERYTHING, QUARANTINED),
-                new Row("raft-meta empty", files -> files.empty(files.votes()), EVERYTHING),
-                new Row("raft-meta torn", files -> files.truncate(files.votes(), 40), EVERYTHING),
-                new Row("raft-meta deleted", files -> Files.delete(files.votes()), EVERYTHING),
-                new Row("raft-meta.conf damaged", files -> files.flip(files.members(), 0), EVERYTHING),
-                new Row("raft-meta.conf empty", files -> files.empty(files.members()), EVERYTHING),
-                new Row("raft-meta.conf deleted", files -> Files.delete(files.members()), EVERYTHING),
+                new Row("vote changed in raft-meta", files -> files.voteFor("n9"), INTACT, QUARANTINED),
+                new Row("raft-meta empty", files -> files.empty(files.votes()), INTACT),
+                new Row("raft-meta torn", files -> files.truncate(files.votes(), 40), INTACT),
+                new Row("raft-meta deleted", files -> Files.delete(files.votes()), INTACT),
+                new Row("raft-meta.conf damaged", files -> files.flip(files.members(), 0), INTACT),
+                new Row("raft-meta.conf empty", files -> files.empty(files.members()), INTACT),
+                new Row("raft-meta.conf deleted", files -> Files.delete(files.members()), INTACT),
                 new Row(
                         "raft-meta and raft-meta.conf empty",
                         files -> {
                             files.empty(files.votes());
                             files.empty(files.members());
                         },
-                        EVERYTHING),
+                        INTACT),
                 new Row(
                         "raft-meta empty, half of its copy zeroed",
                         files -> {
@@ -187,12 +187,9 @@ class CorruptionTableTest {
                             files.flip(files.copy(), VoteBackup.SLOT_BYTES + 50);
                         },
                         QUARANTINED),
-                new Row(
-                        "half of the copy zeroed",
-                        files -> files.zero(files.copy(), 0, VoteBackup.SLOT_BYTES),
-                        EVERYTHING),
-                new Row("the copy of raft-meta damaged", files -> files.zero(files.copy(), 0, 1 << 20), EVERYTHING),
-                new Row("the copy of raft-meta deleted", files -> Files.delete(files.copy()), EVERYTHING),
+                new Row("half of the copy zeroed", files -> files.zero(files.copy(), 0, VoteBackup.SLOT_BYTES), INTACT),
+                new Row("the copy of raft-meta damaged", files -> files.zero(files.copy(), 0, 1 << 20), INTACT),
+                new Row("the copy of raft-meta deleted", files -> Files.delete(files.copy()), INTACT),
                 new Row("Raft log's directory empty", files -> files.clear(files.current()), QUARANTINED),
                 new Row("Raft log's directory deleted", files -> files.delete(files.group()), QUARANTINED),
                 new Row("partition's directory deleted", files -> files.delete(files.partition()), QUARANTINED),
@@ -205,16 +202,16 @@ class CorruptionTableTest {
                 new Row(
                         "the durable mark deleted",
                         files -> Files.delete(files.partition().resolve(DurableMark.FILE)),
-                        EVERYTHING),
+                        INTACT),
                 new Row(
                         "the durable mark damaged",
                         files -> Files.write(files.partition().resolve(DurableMark.FILE), new byte[1024]),
-                        EVERYTHING),
+                        INTACT),
                 new Row(
                         "the durable mark damaged and the log torn",
                         files -> {
                             Files.write(files.partition().resolve(DurableMark.FILE), new byte[1024]);
-                            files.tearBehindTheEnd();
+                            files.appendTornEntry();
                         },
                         QUARANTINED));
     }
@@ -222,16 +219,16 @@ class CorruptionTableTest {
     @ParameterizedTest
     @MethodSource("rows")
     void afterAKill(Row row) throws Exception {
-        assertThat(ending("killed", row)).isEqualTo(row.afterKill());
+        assertThat(outcome("killed", row)).isEqualTo(row.afterKill());
     }
 
     @ParameterizedTest
     @MethodSource("rows")
     void afterACleanStop(Row row) throws Exception {
-        assertThat(ending("stopped", row)).isEqualTo(row.afterStop());
+        assertThat(outcome("stopped", row)).isEqualTo(row.afterStop());
     }
 
-    private Ending ending(String image, Row row) throws Exception {
+    private Outcome outcome(String image, Row row) throws Exception {
         Path copy = directory.resolve("copy");
         LonePartition.copy(images.resolve(image), copy);
         row.mutation().of(new ReplicaFiles(copy));
@@ -247,7 +244,7 @@ class CorruptionTableTest {
             }
             assertThat(partition.readAll()).isEqualTo(ALL);
             partition.append("one more");
-            return EVERYTHING;
+            return INTACT;
         }
     }
 

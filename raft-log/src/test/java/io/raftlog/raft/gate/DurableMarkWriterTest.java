@@ -29,7 +29,7 @@ class DurableMarkWriterTest {
         try (var writer = new DurableMarkWriter(failures::add)) {
             for (int group = 0; group < GROUPS; group++) {
                 marks.add(DurableMark.open(disk, Files.createDirectory(directoryOf(group))));
-                writer.keep(marks.get(group));
+                writer.register(marks.get(group));
             }
             disk.blockForces();
             marks.forEach(mark -> mark.advance(new EntryPosition(1, 1)));

@@ -8,7 +8,7 @@ import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.GateVerdict.Open;
-import io.raftlog.raft.gate.GateVerdict.OpenAfterCut;
+import io.raftlog.raft.gate.GateVerdict.OpenAfterRepair;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
 import io.raftlog.raft.workaround.SavedVote;
 import io.raftlog.raft.workaround.Vote;
@@ -101,7 +101,7 @@ class GateDecisionTest {
         tear(log, 9);
         mark = new DurableMarkContent.At(new EntryPosition(2, 8));
 
-        assertThat(decide()).isInstanceOf(OpenAfterCut.class);
+        assertThat(decide()).isInstanceOf(OpenAfterRepair.class);
     }
 
     @Test
@@ -140,10 +140,9 @@ class GateDecisionTest {
         mark = new DurableMarkContent.At(new EntryPosition(1, 50));
         assertThat(decide())
                 .isInstanceOfSatisfying(
-                        OpenAfterCut.class,
+                        OpenAfterRepair.class,
                         cut -> assertThat(cut.steps())
-                                .containsExactly(
-                                        new LogTruncationStep.Delete(group.resolve("current/log_inprogress_0"))));
+                                .containsExactly(new RepairStep.Delete(group.resolve("current/log_inprogress_0"))));
 
         mark = new DurableMarkContent.At(new EntryPosition(1, 51));
         assertThat(reason(decide())).contains("ends with entry 50").contains("knows entry 51");
@@ -160,11 +159,11 @@ class GateDecisionTest {
         seeded = true;
         assertThat(decide())
                 .isInstanceOfSatisfying(
-                        OpenAfterCut.class,
+                        OpenAfterRepair.class,
                         cut -> assertThat(cut.steps())
                                 .containsExactlyInAnyOrder(
-                                        new LogTruncationStep.Delete(log.files.get(0)),
-                                        new LogTruncationStep.Delete(log.files.get(1))));
+                                        new RepairStep.Delete(log.files.get(0)),
+                                        new RepairStep.Delete(log.files.get(1))));
 
         mark = new DurableMarkContent.At(new EntryPosition(2, 10));
         assertThat(reason(decide())).contains("knows entry 10");
@@ -178,7 +177,7 @@ class GateDecisionTest {
         assertThat(reason(decide())).contains("another entry than entry 9 of term 3");
 
         seeded = true;
-        assertThat(decide()).isInstanceOf(OpenAfterCut.class);
+        assertThat(decide()).isInstanceOf(OpenAfterRepair.class);
     }
 
     @Test
@@ -201,8 +200,8 @@ class GateDecisionTest {
 
         assertThat(decide())
                 .isInstanceOfSatisfying(
-                        OpenAfterCut.class,
-                        cut -> assertThat(cut.steps()).containsExactly(new LogTruncationStep.Delete(log.files.get(0))));
+                        OpenAfterRepair.class,
+                        cut -> assertThat(cut.steps()).containsExactly(new RepairStep.Delete(log.files.get(0))));
 
         checkpoint = new EntryPosition(2, 8);
         mark = new DurableMarkContent.At(new EntryPosition(3, 14));
@@ -215,7 +214,7 @@ class GateDecisionTest {
         checkpoint = new EntryPosition(1, 99);
         tear(log, 0);
 
-        assertThat(decide()).isInstanceOf(OpenAfterCut.class);
+        assertThat(decide()).isInstanceOf(OpenAfterRepair.class);
     }
 
     @Test
@@ -242,11 +241,11 @@ class GateDecisionTest {
         Files.writeString(group.resolve("current/raft-meta"), "term=1\nvotedFor=n2\n");
         assertThat(reason(decide())).contains("has changed since the node was stopped");
 
-        for (VoteBackupContent copied : List.of(
+        for (VoteBackupContent saved : List.of(
                 new VoteBackupContent.Unreadable("all zeros"),
                 new VoteBackupContent.Of(
                         new SavedVote(new Vote(1, "n1"), Optional.empty(), false), Optional.empty()))) {
-            copy = copied;
+            copy = saved;
             assertThat(reason(decide())).contains("has changed since the node was stopped");
         }
     }
@@ -259,10 +258,10 @@ class GateDecisionTest {
 
         assertThat(decide())
                 .isInstanceOfSatisfying(
-                        OpenAfterCut.class,
+                        OpenAfterRepair.class,
                         cut -> assertThat(cut.steps())
-                                .containsExactly(new LogTruncationStep.Rename(
-                                        closed.resolveSibling("log_inprogress_0"), closed)));
+                                .containsExactly(
+                                        new RepairStep.Rename(closed.resolveSibling("log_inprogress_0"), closed)));
     }
 
     @Test

@@ -2,12 +2,13 @@ package io.raftlog.raft.gate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.log.disk.Disk;
+import io.raftlog.log.disk.ForwardingDisk;
 import io.raftlog.raft.EntryCheck;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
-import io.raftlog.raft.gate.GateVerdict.OpenAfterCut;
+import io.raftlog.raft.gate.GateVerdict.OpenAfterRepair;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
 import io.raftlog.raft.gate.SyntheticRaftLog.Place;
 import io.raftlog.raft.workaround.SavedVote;
@@ -32,7 +33,7 @@ import net.jqwik.api.lifecycle.BeforeTry;
 
 /** However the files of a Raft log were damaged: if the gate admits it, it has every entry up to the durable mark. */
 class GateProperties {
-    private static final LocalDisk DISK = new LocalDisk();
+    private static final Disk DISK = new ForwardingDisk();
 
     private Path group;
 
@@ -100,7 +101,7 @@ class GateProperties {
         GateVerdict verdict = examine(mark);
 
         if (!(verdict instanceof Quarantine)) {
-            mend(verdict, Integer.MAX_VALUE);
+            repair(verdict, Integer.MAX_VALUE);
             List<String> after = SyntheticRaftLog.entries(group);
             assertThat(after).hasSizeGreaterThan((int) mark.index());
             assertThat(before.subList(0, after.size())).isEqualTo(after);
@@ -143,9 +144,9 @@ class GateProperties {
         GateVerdict verdict = examine(mark);
         List<String> good = SyntheticRaftLog.entries(group);
 
-        if (verdict instanceof OpenAfterCut) {
-            mend(verdict, steps);
-            mend(examine(mark), Integer.MAX_VALUE);
+        if (verdict instanceof OpenAfterRepair) {
+            repair(verdict, steps);
+            repair(examine(mark), Integer.MAX_VALUE);
 
             assertThat(SyntheticRaftLog.entries(group)).isEqualTo(good);
             assertThat(examine(mark)).isInstanceOf(GateVerdict.Open.class);
@@ -172,11 +173,11 @@ class GateProperties {
                         ReplicaHistory.UNKNOWN));
     }
 
-    private static void mend(GateVerdict verdict, int steps) throws IOException {
-        if (verdict instanceof OpenAfterCut cut) {
-            for (LogTruncationStep step :
+    private static void repair(GateVerdict verdict, int steps) throws IOException {
+        if (verdict instanceof OpenAfterRepair cut) {
+            for (RepairStep step :
                     cut.steps().subList(0, Math.min(steps, cut.steps().size()))) {
-                step.carryOut(DISK);
+                step.apply(DISK);
             }
         }
     }

@@ -33,7 +33,7 @@ import net.jqwik.api.lifecycle.AfterTry;
 import net.jqwik.api.lifecycle.BeforeTry;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** Random content in the files that the start gate reads: it reports what is wrong and never throws. */
+/** With any content in its files, the start gate reports what is wrong and never throws. */
 class HostileGateFilesProperties {
     private static final UUID GROUP = new UUID(1, 2);
     private static final String REASON = "quarantine.reason";
@@ -64,7 +64,7 @@ class HostileGateFilesProperties {
     }
 
     @Property(tries = 300)
-    void aMarkIsReadOrNot(@ForAll("marks") byte[] mark) throws IOException {
+    void anyMarkIsReadOrReportedAsUnreadable(@ForAll("marks") byte[] mark) throws IOException {
         Files.write(directory.resolve(DurableMark.FILE), mark);
 
         assertThat(DurableMark.read(directory)).isNotInstanceOf(DurableMarkContent.Absent.class);
@@ -91,11 +91,12 @@ class HostileGateFilesProperties {
     }
 
     @Property(tries = 300)
-    void anyRecordOfACleanStopIsReadOrIgnored(@ForAll("notes") byte[] note) throws IOException {
-        Files.write(directory.resolve(CleanShutdown.FILE), note);
+    void anyRecordOfACleanStopIsReadOrIgnored(@ForAll("shutdownRecords") byte[] content) throws IOException {
+        Files.write(directory.resolve(CleanShutdown.FILE), content);
 
         try {
-            assertThat(new CleanShutdown(new LocalDisk(), directory).take()).hasSizeLessThanOrEqualTo(1);
+            assertThat(new CleanShutdown(new LocalDisk(), directory).readAndDelete())
+                    .hasSizeLessThanOrEqualTo(1);
         } catch (NewerFormatException refused) {
             assertThat(refused).hasMessageContaining(CleanShutdown.FILE);
         }
@@ -104,8 +105,8 @@ class HostileGateFilesProperties {
     @Property(tries = 300)
     void aQuarantinedGroupStaysQuarantinedWhateverItsReasonFileHas(@ForAll("reasons") byte[] reason)
             throws IOException {
-        Path aside = Files.createDirectories(directory.resolve("quarantined/" + GROUP));
-        Files.write(aside.resolve(REASON), reason);
+        Path quarantined = Files.createDirectories(directory.resolve("quarantined/" + GROUP));
+        Files.write(quarantined.resolve(REASON), reason);
 
         try {
             assertThat(new QuarantinedGroups(new LocalDisk(), directory).all()).containsOnlyKeys(GROUP);
@@ -127,7 +128,8 @@ class HostileGateFilesProperties {
                 .hasValueSatisfying(problem -> assertThat(problem).contains("raft-meta at byte"));
         assertThat(DurableMark.read(directory)).isInstanceOf(DurableMarkContent.Unreadable.class);
         assertThat(VoteBackup.read(new LocalDisk(), directory)).isInstanceOf(VoteBackupContent.Unreadable.class);
-        assertThat(new CleanShutdown(new LocalDisk(), directory).take()).isEmpty();
+        assertThat(new CleanShutdown(new LocalDisk(), directory).readAndDelete())
+                .isEmpty();
     }
 
     @Property
@@ -167,13 +169,13 @@ class HostileGateFilesProperties {
     Arbitrary<byte[]> copies() throws IOException {
         return Garbled.of(Arbitraries.of(List.of(written(at -> {
             VoteBackup.open(new LocalDisk(), at)
-                    .keep(new SavedVote(new Vote(3, "n1"), Optional.of(ByteString.copyFromUtf8("members")), false));
+                    .save(new SavedVote(new Vote(3, "n1"), Optional.of(ByteString.copyFromUtf8("members")), false));
             return VoteBackup.FILE;
         }))));
     }
 
     @Provide
-    Arbitrary<byte[]> notes() throws IOException {
+    Arbitrary<byte[]> shutdownRecords() throws IOException {
         return Garbled.of(Arbitraries.of(List.of(written(at -> {
             new CleanShutdown(new LocalDisk(), at)
                     .write(Map.of(new UUID(1, 2), new CleanShutdown.GroupState(new EntryPosition(3, 70), 42)));
@@ -186,10 +188,10 @@ class HostileGateFilesProperties {
         return Garbled.of(Arbitraries.of(List.of(written(at -> {
             Path log = Files.createDirectories(at.resolve(GROUP.toString()));
             new QuarantinedGroups(new LocalDisk(), at).add(GROUP, "its log is short");
-            Path aside = at.resolve("quarantined").resolve(GROUP.toString());
-            Files.move(aside.resolve(REASON), at.resolve(REASON));
-            Files.delete(aside);
-            Files.delete(aside.resolveSibling(""));
+            Path quarantined = at.resolve("quarantined").resolve(GROUP.toString());
+            Files.move(quarantined.resolve(REASON), at.resolve(REASON));
+            Files.delete(quarantined);
+            Files.delete(quarantined.resolveSibling(""));
             assertThat(log).doesNotExist();
             return REASON;
         }))));

@@ -107,7 +107,7 @@ record ReplicaFiles(Path directory) {
     }
 
     /** What a crash during a write leaves in preallocated space. */
-    void tearBehindTheEnd() throws IOException {
+    void appendTornEntry() throws IOException {
         Path open = open();
         int end = end(open);
         byte[] bytes = Arrays.copyOf(Files.readAllBytes(open), end + 4096);

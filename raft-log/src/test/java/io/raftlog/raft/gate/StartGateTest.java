@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the gate remembers across restarts. */
+/** The state that the start gate keeps across restarts. */
 class StartGateTest {
     private static final UUID GROUP = new UUID(17, 42);
 
@@ -99,8 +99,8 @@ class StartGateTest {
         new SyntheticRaftLog(log(), 0, List.of(3));
         Path elsewhere = raft.resolve("other");
         Files.createDirectories(elsewhere);
-        var room = new QuarantinedGroups(new LocalDisk(), elsewhere);
-        room.add(GROUP, "rot");
+        var otherQuarantine = new QuarantinedGroups(new LocalDisk(), elsewhere);
+        otherQuarantine.add(GROUP, "rot");
         Files.copy(
                 elsewhere.resolve("quarantined").resolve(GROUP.toString()).resolve("quarantine.reason"),
                 log().resolve("quarantine.reason"));
@@ -209,7 +209,7 @@ class StartGateTest {
     }
 
     @Test
-    void aFileOfANewerRaftlogKeepsTheNodeFromStarting() throws IOException {
+    void aFileOfANewerVersionPreventsTheStart() throws IOException {
         new ChecksummedFile(new LocalDisk(), raft.resolve(CleanShutdown.FILE), CleanShutdown.MAGIC, 2)
                 .write(ByteBuffer.allocate(4));
 

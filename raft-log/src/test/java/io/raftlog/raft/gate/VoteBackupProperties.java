@@ -2,12 +2,13 @@ package io.raftlog.raft.gate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.log.disk.Disk;
+import io.raftlog.log.disk.ForwardingDisk;
 import io.raftlog.raft.EntryCheck;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
-import io.raftlog.raft.gate.GateVerdict.OpenAfterCut;
+import io.raftlog.raft.gate.GateVerdict.OpenAfterRepair;
 import io.raftlog.raft.workaround.Vote;
 import io.raftlog.raft.workaround.VoteBackup;
 import io.raftlog.raft.workaround.VoteBackupContent;
@@ -34,7 +35,7 @@ import net.jqwik.api.lifecycle.BeforeTry;
  * twice.
  */
 class VoteBackupProperties {
-    private static final LocalDisk DISK = new LocalDisk();
+    private static final Disk DISK = new ForwardingDisk();
 
     private Path group = Path.of("");
 
@@ -42,12 +43,12 @@ class VoteBackupProperties {
     record Event(Kind kind, int terms, String member) {}
 
     enum Kind {
-        /** Hears of a term and writes it to disk. */
-        HEAR,
+        /** Learns of a term and writes it to disk. */
+        NEW_TERM,
         /** Votes and writes it to disk; a crash prevents the vote from being sent. */
-        VOTE_IN_SILENCE,
+        VOTE_UNSENT,
         VOTE,
-        /** Votes, but hears of the next term before the vote is sent. */
+        /** Votes, but learns of the next term before the vote is sent. */
         VOTE_LATE,
         /** Votes even if it has already voted in the term, as Ratis may. */
         VOTE_AGAIN,
@@ -58,7 +59,7 @@ class VoteBackupProperties {
         /** Its vote file is damaged, and it restarts. */
         LOSE_VOTE,
         /** Half of the backup is damaged; it keeps running. */
-        DAMAGE_COPY,
+        DAMAGE_BACKUP,
         RESTART
     }
 
@@ -77,7 +78,7 @@ class VoteBackupProperties {
     }
 
     @Provide
-    Arbitrary<List<Event>> lives() {
+    Arbitrary<List<Event>> histories() {
         return Combinators.combine(
                         Arbitraries.of(Kind.class),
                         Arbitraries.integers().between(0, 2),
@@ -89,49 +90,49 @@ class VoteBackupProperties {
     }
 
     @Property(tries = 300)
-    void atMostOneVoteIsSentInEachTerm(@ForAll("lives") List<Event> life) throws IOException {
+    void atMostOneVoteIsSentInEachTerm(@ForAll("histories") List<Event> history) throws IOException {
         Path file = VoteFiles.vote(group.resolve("current"));
         VoteBackup copy = VoteBackup.open(DISK, group);
-        Vote now = Vote.NONE;
-        Vote told = Vote.NONE;
+        Vote current = Vote.NONE;
+        Vote sent = Vote.NONE;
         long termOfTwoVotes = -1;
         EntryPosition last = EntryPosition.NONE;
-        write(file, now);
+        write(file, current);
 
-        for (Event event : life) {
+        for (Event event : history) {
             if (event.kind() == Kind.VOTE_AGAIN || event.kind() == Kind.UNVOTE) {
-                termOfTwoVotes = now.term() + (event.kind() == Kind.UNVOTE ? 0 : event.terms());
+                termOfTwoVotes = current.term() + (event.kind() == Kind.UNVOTE ? 0 : event.terms());
             }
             switch (event.kind()) {
-                case HEAR -> now = hear(now, event.terms());
-                case VOTE_IN_SILENCE -> now = vote(now, event);
+                case NEW_TERM -> current = advanceTerm(current, event.terms());
+                case VOTE_UNSENT -> current = vote(current, event);
                 case VOTE, VOTE_LATE, VOTE_AGAIN -> {
                     Vote given = event.kind() == Kind.VOTE_AGAIN
-                            ? new Vote(now.term() + event.terms(), event.member())
-                            : vote(now, event);
-                    now = event.kind() == Kind.VOTE_LATE ? hear(given, 1) : given;
-                    write(file, now);
+                            ? new Vote(current.term() + event.terms(), event.member())
+                            : vote(current, event);
+                    current = event.kind() == Kind.VOTE_LATE ? advanceTerm(given, 1) : given;
+                    write(file, current);
                     if (copy.confirms(given.term(), given.votedFor())) {
-                        assertThat(told.isForgottenBy(given))
-                                .as("%s after %s", given, told)
+                        assertThat(sent.isForgottenBy(given))
+                                .as("%s after %s", given, sent)
                                 .isFalse();
-                        told = given;
+                        sent = given;
                     } else {
                         assertThat(event.kind() == Kind.VOTE && given.term() != termOfTwoVotes)
                                 .as("%s is refused", given)
                                 .isFalse();
                     }
                 }
-                case UNVOTE -> now = new Vote(now.term(), "");
+                case UNVOTE -> current = new Vote(current.term(), "");
                 case ADD_ENTRY -> {
-                    now = hear(now, event.terms());
-                    last = new EntryPosition(now.term(), last.index() + 1);
+                    current = advanceTerm(current, event.terms());
+                    last = new EntryPosition(current.term(), last.index() + 1);
                 }
                 case LOSE_VOTE -> {
                     byte[] bytes = Files.readAllBytes(file);
                     Files.write(file, Arrays.copyOf(bytes, bytes.length * event.terms() / 3));
                 }
-                case DAMAGE_COPY -> zero(group.resolve(VoteBackup.FILE), event.terms() % 2);
+                case DAMAGE_BACKUP -> zero(group.resolve(VoteBackup.FILE), event.terms() % 2);
                 case RESTART -> {}
             }
             if (event.kind() == Kind.LOSE_VOTE || event.kind() == Kind.RESTART) {
@@ -139,14 +140,16 @@ class VoteBackupProperties {
                 if (opened.isEmpty()) {
                     return;
                 }
-                now = opened.get();
+                current = opened.get();
                 copy = VoteBackup.open(DISK, group);
-                assertThat(told.isForgottenBy(now)).as("%s by %s", told, now).isFalse();
+                assertThat(sent.isForgottenBy(current))
+                        .as("%s by %s", sent, current)
+                        .isFalse();
             }
-            write(file, now);
+            write(file, current);
 
-            assertThat(now.term()).isGreaterThanOrEqualTo(told.term());
-            assertThat(now.term()).isGreaterThanOrEqualTo(last.term());
+            assertThat(current.term()).isGreaterThanOrEqualTo(sent.term());
+            assertThat(current.term()).isGreaterThanOrEqualTo(last.term());
         }
     }
 
@@ -156,12 +159,12 @@ class VoteBackupProperties {
         Files.write(copy, bytes);
     }
 
-    private static Vote hear(Vote now, int terms) {
-        return terms == 0 ? now : new Vote(now.term() + terms, "");
+    private static Vote advanceTerm(Vote current, int terms) {
+        return terms == 0 ? current : new Vote(current.term() + terms, "");
     }
 
-    private static Vote vote(Vote now, Event event) {
-        Vote reached = hear(now, event.terms());
+    private static Vote vote(Vote current, Event event) {
+        Vote reached = advanceTerm(current, event.terms());
         return reached.votedFor().isEmpty() ? new Vote(reached.term(), event.member()) : reached;
     }
 
@@ -183,12 +186,12 @@ class VoteBackupProperties {
         if (verdict instanceof GateVerdict.Quarantine) {
             boolean whole = VoteBackup.read(DISK, group) instanceof VoteBackupContent.Of of
                     && of.doubt().isEmpty();
-            assertThat(whole).as("set aside, though its copy is whole").isFalse();
+            assertThat(whole).as("quarantined although the backup is intact").isFalse();
             return Optional.empty();
         }
-        if (verdict instanceof OpenAfterCut cut) {
-            for (LogTruncationStep step : cut.steps()) {
-                step.carryOut(DISK);
+        if (verdict instanceof OpenAfterRepair cut) {
+            for (RepairStep step : cut.steps()) {
+                step.apply(DISK);
             }
         }
         return Optional.of(VoteFiles.read(group.resolve("current")).vote());

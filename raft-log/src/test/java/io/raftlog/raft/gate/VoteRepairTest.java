@@ -8,7 +8,7 @@ import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.GateVerdict.Open;
-import io.raftlog.raft.gate.GateVerdict.OpenAfterCut;
+import io.raftlog.raft.gate.GateVerdict.OpenAfterRepair;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
 import io.raftlog.raft.workaround.SavedVote;
 import io.raftlog.raft.workaround.Vote;
@@ -34,12 +34,12 @@ class VoteRepairTest {
 
     private DurableMarkContent mark = new DurableMarkContent.At(EntryPosition.NONE);
     private MachineContent restored = MachineContent.NOTHING;
-    private VoteBackupContent copy = new VoteBackupContent.Of(SavedVote.NOTHING, Optional.empty());
+    private VoteBackupContent backup = new VoteBackupContent.Of(SavedVote.NOTHING, Optional.empty());
 
     private GateVerdict decide() throws IOException {
         return GateDecision.decide(
                 RaftLogScanner.scan(group, restored.last(), EntryCheck.NOTHING),
-                new LogLowerBounds(mark, restored, Optional.empty(), copy, ReplicaHistory.UNKNOWN));
+                new LogLowerBounds(mark, restored, Optional.empty(), backup, ReplicaHistory.UNKNOWN));
     }
 
     private static String reason(GateVerdict verdict) {
@@ -49,11 +49,11 @@ class VoteRepairTest {
     @Test
     void aMissingVoteIsRestoredFromItsBackup() throws IOException {
         new SyntheticRaftLog(group, 0, List.of(5, 5, 5));
-        copied(new Vote(7, "n2"));
+        backUp(new Vote(7, "n2"));
         for (var loss : LOSSES) {
             loss.of(VoteFiles.vote(current()));
 
-            assertThat(voteAfterMending()).isEqualTo(new Vote(7, "n2"));
+            assertThat(voteAfterRepair()).isEqualTo(new Vote(7, "n2"));
         }
     }
 
@@ -63,34 +63,34 @@ class VoteRepairTest {
         Files.createDirectories(current());
         var voted = new SavedVote(new Vote(7, "n2"), Optional.empty(), false);
 
-        copy = new VoteBackupContent.Of(voted, Optional.empty());
-        assertThat(decide()).isInstanceOf(OpenAfterCut.class);
-        copy = new VoteBackupContent.Of(voted, Optional.of("one half of it is damaged"));
+        backup = new VoteBackupContent.Of(voted, Optional.empty());
+        assertThat(decide()).isInstanceOf(OpenAfterRepair.class);
+        backup = new VoteBackupContent.Of(voted, Optional.of("one half of it is damaged"));
         assertThat(reason(decide())).contains("raft-meta is missing").contains("one half of it is damaged");
         // A crash has torn the first write of the backup.
-        copy = new VoteBackupContent.Of(SavedVote.NOTHING, Optional.of("one half of it is damaged"));
+        backup = new VoteBackupContent.Of(SavedVote.NOTHING, Optional.of("one half of it is damaged"));
         assertThat(decide()).isInstanceOf(Open.class);
     }
 
     @Test
     void afterTheTermOfTheBackupNoVoteWasSent() throws IOException {
         new SyntheticRaftLog(group, 0, List.of(5, 5, 5));
-        copied(new Vote(2, "n2"));
+        backUp(new Vote(2, "n2"));
         Files.write(VoteFiles.vote(current()), new byte[0]);
-        assertThat(voteAfterMending()).isEqualTo(new Vote(3, ""));
+        assertThat(voteAfterRepair()).isEqualTo(new Vote(3, ""));
 
         restored = new MachineContent(new EntryPosition(9, 14), true);
         Files.write(VoteFiles.vote(current()), new byte[0]);
-        assertThat(voteAfterMending()).isEqualTo(new Vote(9, ""));
+        assertThat(voteAfterRepair()).isEqualTo(new Vote(9, ""));
     }
 
     @Test
     void aVoteInTheTermOfTheLastEntryIsRestored() throws IOException {
         new SyntheticRaftLog(group, 0, List.of(5, 5, 5));
-        copied(new Vote(3, "n2"));
+        backUp(new Vote(3, "n2"));
         Files.write(VoteFiles.vote(current()), new byte[0]);
 
-        assertThat(voteAfterMending()).isEqualTo(new Vote(3, "n2"));
+        assertThat(voteAfterRepair()).isEqualTo(new Vote(3, "n2"));
     }
 
     @Test
@@ -101,26 +101,26 @@ class VoteRepairTest {
         for (var loss : LOSSES) {
             Files.write(members, three.toByteArray());
             loss.of(members);
-            copy = new VoteBackupContent.Of(
+            backup = new VoteBackupContent.Of(
                     new SavedVote(new Vote(1, "n1"), Optional.of(three), false), Optional.empty());
-            mend();
+            repair();
             assertThat(Files.readAllBytes(members)).isEqualTo(three.toByteArray());
 
             loss.of(members);
-            copied(new Vote(1, "n1"));
-            mend();
+            backUp(new Vote(1, "n1"));
+            repair();
             assertThat(members).doesNotExist();
         }
 
         Files.write(members, new byte[0]);
-        copy = new VoteBackupContent.Of(new SavedVote(new Vote(1, "n1"), Optional.empty(), true), Optional.empty());
+        backup = new VoteBackupContent.Of(new SavedVote(new Vote(1, "n1"), Optional.empty(), true), Optional.empty());
         assertThat(reason(decide())).contains("raft-meta.conf is damaged").contains("too many members");
     }
 
     @Test
     void aRestoredVoteDoesNotHideMissingEntries() throws IOException {
         new SyntheticRaftLog(group, 0, List.of(5, 5, 5));
-        copied(new Vote(7, "n2"));
+        backUp(new Vote(7, "n2"));
         Files.write(VoteFiles.vote(current()), new byte[0]);
         mark = new DurableMarkContent.At(new EntryPosition(3, 20));
 
@@ -129,12 +129,12 @@ class VoteRepairTest {
 
     @Test
     void aReplicaThatHasVotedButHasNoEntryYetKeepsItsVote() throws IOException {
-        copied(new Vote(4, "n2"));
+        backUp(new Vote(4, "n2"));
 
-        assertThat(voteAfterMending()).isEqualTo(new Vote(4, "n2"));
+        assertThat(voteAfterRepair()).isEqualTo(new Vote(4, "n2"));
 
         Files.delete(VoteFiles.vote(current()));
-        copied(Vote.NONE);
+        backUp(Vote.NONE);
         assertThat(decide()).isEqualTo(new Open());
     }
 
@@ -143,9 +143,9 @@ class VoteRepairTest {
     void aVoteThatContradictsItsBackupInTheSameTermIsReplaced() throws IOException {
         new SyntheticRaftLog(group, 0, List.of(5));
         for (String other : List.of("term=4\nvotedFor=\n", "term=4\nvotedFor=n3\n")) {
-            copied(new Vote(4, "n2"));
+            backUp(new Vote(4, "n2"));
             Files.writeString(VoteFiles.vote(current()), other);
-            assertThat(voteAfterMending()).isEqualTo(new Vote(4, "n2"));
+            assertThat(voteAfterRepair()).isEqualTo(new Vote(4, "n2"));
 
             Files.writeString(VoteFiles.vote(current()), other);
         }
@@ -159,19 +159,19 @@ class VoteRepairTest {
                 new SavedVote(new Vote(4, "n2"), Optional.empty(), false), Optional.of("one half is damaged"));
         for (var reading :
                 List.of(half, new VoteBackupContent.Unreadable("all zeros"), VoteBackup.read(new LocalDisk(), group))) {
-            for (String sound : List.of("term=4\nvotedFor=n2\n", "term=4\nvotedFor=n3\n")) {
-                Files.writeString(VoteFiles.vote(current()), sound);
-                copy = reading;
-                var cut = (OpenAfterCut) decide();
-                copied(new Vote(5, ""));
-                for (LogTruncationStep step : cut.steps()) {
-                    step.carryOut(new LocalDisk());
+            for (String valid : List.of("term=4\nvotedFor=n2\n", "term=4\nvotedFor=n3\n")) {
+                Files.writeString(VoteFiles.vote(current()), valid);
+                backup = reading;
+                var cut = (OpenAfterRepair) decide();
+                backUp(new Vote(5, ""));
+                for (RepairStep step : cut.steps()) {
+                    step.apply(new LocalDisk());
                 }
 
                 assertThat(VoteFiles.read(current()).vote()).as("%s", reading).isEqualTo(new Vote(5, ""));
             }
             Files.writeString(VoteFiles.vote(current()), "term=0\nvotedFor=n2\n");
-            copy = new VoteBackupContent.Unreadable("all zeros");
+            backup = new VoteBackupContent.Unreadable("all zeros");
             assertThat(reason(decide())).contains("has term 0, but there are entries of term 1");
         }
     }
@@ -180,15 +180,15 @@ class VoteRepairTest {
     void aVoteOlderThanItsBackupIsQuarantined() throws IOException {
         new SyntheticRaftLog(group, 0, List.of(5));
         Path votes = VoteFiles.vote(current());
-        copied(new Vote(4, "n2"));
+        backUp(new Vote(4, "n2"));
         Files.writeString(votes, "term=3\nvotedFor=n2\n");
         assertThat(reason(decide())).contains("its backup has term 4 and a vote for n2");
 
-        for (String sound : List.of("term=4\nvotedFor=n2\n", "term=5\nvotedFor=\n")) {
-            Files.writeString(votes, sound);
+        for (String valid : List.of("term=4\nvotedFor=n2\n", "term=5\nvotedFor=\n")) {
+            Files.writeString(votes, valid);
             assertThat(decide()).isEqualTo(new Open());
         }
-        copied(new Vote(4, ""));
+        backUp(new Vote(4, ""));
         Files.writeString(votes, "term=4\nvotedFor=n3\n");
         assertThat(decide()).isEqualTo(new Open());
     }
@@ -198,11 +198,11 @@ class VoteRepairTest {
         new SyntheticRaftLog(group, 0, List.of(5));
         Files.write(VoteFiles.vote(current()), new byte[0]);
 
-        copy = new VoteBackupContent.Unreadable("it is all zeros");
+        backup = new VoteBackupContent.Unreadable("it is all zeros");
         assertThat(reason(decide())).contains("raft-meta is damaged").contains("it is all zeros");
-        copy = VoteBackup.read(new LocalDisk(), group);
+        backup = VoteBackup.read(new LocalDisk(), group);
         assertThat(reason(decide())).contains("raft-meta is damaged").contains("votes.copy is missing");
-        copy = new VoteBackupContent.Of(
+        backup = new VoteBackupContent.Of(
                 new SavedVote(new Vote(4, "n2"), Optional.empty(), false), Optional.of("one half is damaged"));
         assertThat(reason(decide())).contains("raft-meta is damaged").contains("one half is damaged");
         // The vote is known.
@@ -232,21 +232,21 @@ class VoteRepairTest {
         return group.resolve("current");
     }
 
-    private void copied(Vote vote) {
-        copy = new VoteBackupContent.Of(new SavedVote(vote, Optional.empty(), false), Optional.empty());
+    private void backUp(Vote vote) {
+        backup = new VoteBackupContent.Of(new SavedVote(vote, Optional.empty(), false), Optional.empty());
     }
 
-    private void mend() throws IOException {
-        if (decide() instanceof OpenAfterCut cut) {
-            for (LogTruncationStep step : cut.steps()) {
-                step.carryOut(new LocalDisk());
+    private void repair() throws IOException {
+        if (decide() instanceof OpenAfterRepair cut) {
+            for (RepairStep step : cut.steps()) {
+                step.apply(new LocalDisk());
             }
         }
         assertThat(decide()).isEqualTo(new Open());
     }
 
-    private Vote voteAfterMending() throws IOException {
-        mend();
+    private Vote voteAfterRepair() throws IOException {
+        repair();
         return VoteFiles.read(current()).vote();
     }
 }

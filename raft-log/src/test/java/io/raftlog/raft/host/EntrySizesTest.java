@@ -27,7 +27,7 @@ class EntrySizesTest {
             1);
 
     @Test
-    void whatWeRunWithFits() {
+    void theDefaultLimitsFit() {
         assertThatCode(() -> EntrySizes.check(properties)).doesNotThrowAnyException();
         assertThatCode(() -> EntrySizes.check(machine(RaftGroupHandle.MAX_COMMAND_BYTES), properties))
                 .doesNotThrowAnyException();
@@ -35,7 +35,7 @@ class EntrySizesTest {
 
     @Test
     void entriesLargerThanAMessageAreRefused() {
-        sends(PeerTransport.MAX_MESSAGE_BYTES);
+        setMaxEntryBytes(PeerTransport.MAX_MESSAGE_BYTES);
 
         assertThatThrownBy(() -> EntrySizes.check(properties))
                 .hasMessageContaining("a message between nodes")
@@ -46,7 +46,7 @@ class EntrySizesTest {
     void anEntryLargerThanAGroupsInFlightLimitIsRefused() {
         RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf("1MB"));
 
-        assertThatThrownBy(() -> EntrySizes.check(properties)).hasMessageContaining("under way");
+        assertThatThrownBy(() -> EntrySizes.check(properties)).hasMessageContaining("in flight");
     }
 
     @Test
@@ -58,7 +58,7 @@ class EntrySizesTest {
                 .hasMessageContaining("longest command, " + (filled + 1));
     }
 
-    private void sends(int bytes) {
+    private void setMaxEntryBytes(int bytes) {
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf(bytes));
     }
 

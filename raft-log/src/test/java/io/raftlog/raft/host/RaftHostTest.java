@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RaftHostTest {
     private static final UUID GROUP = new UUID(17, 42);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
-    /** As an election timeout: a replica that is elected did not wait for it. */
+    /** An election timeout that no test reaches. */
     private static final Duration NEVER = Duration.ofMinutes(10);
 
     private static final String APPEND = "RaftServerImpl.appendEntries";

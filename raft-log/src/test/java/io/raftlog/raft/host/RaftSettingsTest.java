@@ -39,7 +39,7 @@ class RaftSettingsTest {
         assertThat(RaftServerConfigKeys.Read.option(properties))
                 .isEqualTo(RaftServerConfigKeys.Read.Option.LINEARIZABLE);
         assertThat(RaftServerConfigKeys.Read.leaderLeaseEnabled(properties))
-                .as("the word of a clock instead")
+                .as("leader lease")
                 .isFalse();
     }
 

@@ -10,10 +10,10 @@ import org.junit.jupiter.api.Test;
 class DataFlusherTest {
     private static final long MILLISECOND = 1_000_000;
 
-    private final ArrayDeque<Runnable> elsewhere = new ArrayDeque<>();
+    private final ArrayDeque<Runnable> asyncTasks = new ArrayDeque<>();
     private long now;
     private int flushed;
-    private final DataFlusher flusher = new DataFlusher(elsewhere::add, () -> now);
+    private final DataFlusher flusher = new DataFlusher(asyncTasks::add, () -> now);
 
     private CompletableFuture<Void> flushIn(long nanos) {
         return flusher.run(() -> {
@@ -22,11 +22,11 @@ class DataFlusherTest {
         });
     }
 
-    private void learn(long nanos) {
+    private void warmUp(long nanos) {
         for (int i = 0; i < 50; i++) {
             flushIn(nanos);
-            while (!elsewhere.isEmpty()) {
-                elsewhere.remove().run();
+            while (!asyncTasks.isEmpty()) {
+                asyncTasks.remove().run();
             }
         }
         flushed = 0;
@@ -34,30 +34,30 @@ class DataFlusherTest {
 
     @Test
     void onASlowDiskHeadersAreForcedWhileDataIs() {
-        learn(5 * MILLISECOND);
+        warmUp(5 * MILLISECOND);
 
         CompletableFuture<Void> flush = flushIn(5 * MILLISECOND);
         assertThat(flush).isNotDone();
         assertThat(flushed).isZero();
 
-        elsewhere.remove().run();
+        asyncTasks.remove().run();
         assertThat(flush).isCompleted();
         assertThat(flushed).isOne();
     }
 
     @Test
     void aFastDiskNeedsNoSecondThread() {
-        learn(5 * MILLISECOND);
-        learn(MILLISECOND / 4);
+        warmUp(5 * MILLISECOND);
+        warmUp(MILLISECOND / 4);
 
         assertThat(flushIn(MILLISECOND)).isCompleted();
         assertThat(flushed).isOne();
-        assertThat(elsewhere).isEmpty();
+        assertThat(asyncTasks).isEmpty();
     }
 
     @Test
     void aSingleSlowFlushChangesNothing() {
-        learn(MILLISECOND / 4);
+        warmUp(MILLISECOND / 4);
         flushIn(5 * MILLISECOND);
 
         assertThat(flushIn(MILLISECOND)).isCompleted();
@@ -70,9 +70,9 @@ class DataFlusherTest {
         };
         assertThatThrownBy(() -> flusher.run(broken)).hasMessage("no disk");
 
-        learn(5 * MILLISECOND);
+        warmUp(5 * MILLISECOND);
         CompletableFuture<Void> flush = flusher.run(broken);
-        elsewhere.remove().run();
+        asyncTasks.remove().run();
         assertThat(flush).isCompletedExceptionally();
     }
 }

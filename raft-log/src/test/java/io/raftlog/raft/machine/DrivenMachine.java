@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 final class DrivenMachine {
     static final long TERM = 3;
 
-    private final RaftServer server = answering(RaftServer.class, (proxy, method, args) -> switch (method.getName()) {
+    private final RaftServer server = stub(RaftServer.class, (proxy, method, args) -> switch (method.getName()) {
         case "getId" -> RaftPeerId.valueOf("n1");
         case "getDivision" -> division();
         default -> throw new UnsupportedOperationException(method.getName());
@@ -115,7 +115,7 @@ final class DrivenMachine {
     }
 
     private RaftServer.Division division() {
-        return answering(RaftServer.Division.class, (proxy, method, args) -> switch (method.getName()) {
+        return stub(RaftServer.Division.class, (proxy, method, args) -> switch (method.getName()) {
             case "getInfo" -> info();
             case "getRaftLog" -> log();
             default -> throw new UnsupportedOperationException(method.getName());
@@ -123,7 +123,7 @@ final class DrivenMachine {
     }
 
     private DivisionInfo info() {
-        return answering(DivisionInfo.class, (proxy, method, args) -> switch (method.getName()) {
+        return stub(DivisionInfo.class, (proxy, method, args) -> switch (method.getName()) {
             case "isLeader" -> followersNext != null;
             case "getFollowerNextIndices" -> {
                 long[] next = followersNext;
@@ -135,7 +135,7 @@ final class DrivenMachine {
     }
 
     private RaftLog log() {
-        return answering(RaftLog.class, (proxy, method, args) -> switch (method.getName()) {
+        return stub(RaftLog.class, (proxy, method, args) -> switch (method.getName()) {
             case "getStartIndex" -> 0L;
             case "get" -> null;
             case "getTermIndex" ->
@@ -144,7 +144,7 @@ final class DrivenMachine {
         });
     }
 
-    private static <T> T answering(Class<T> type, InvocationHandler answers) {
-        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, answers));
+    private static <T> T stub(Class<T> type, InvocationHandler methods) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, methods));
     }
 }

@@ -102,7 +102,7 @@ class RatisLogBackedStateMachineTest {
             accept(machine, index, NEW);
         }
 
-        checkpointer.lookAtAll();
+        checkpointer.runChecks();
 
         assertThat(unreplicated).hasValue(0);
     }
@@ -117,10 +117,10 @@ class RatisLogBackedStateMachineTest {
         machine.write(9, NEW);
         machine.ratis.flush(9);
 
-        checkpointer.lookAtAll();
+        checkpointer.runChecks();
         assertThat(unreplicated).hasValue(6L * NEW.size());
         machine.lead(10, 10);
-        checkpointer.lookAtAll();
+        checkpointer.runChecks();
 
         assertThat(unreplicated).hasValue(NEW.size());
         assertThat(machine.read(9)).isCompletedWithValue(NEW);
@@ -129,18 +129,18 @@ class RatisLogBackedStateMachineTest {
     @Test
     void allGroupsTogetherStayBelowTheNodesMemoryLimit() throws Exception {
         ByteString mebibyte = ByteString.copyFrom(new byte[1 << 20]);
-        long most = 0;
+        long peak = 0;
         for (int group = 0; group < 50; group++) {
             var machine = new DrivenMachine(folder, new Files(), checkpointer, unreplicated);
             // One follower is down.
             machine.lead(1, 8);
             for (int index = 1; index <= 7; index++) {
                 accept(machine, index, mebibyte);
-                most = Math.max(most, unreplicated.get());
+                peak = Math.max(peak, unreplicated.get());
             }
         }
 
-        assertThat(most).isEqualTo(32 << 20);
+        assertThat(peak).isEqualTo(32 << 20);
     }
 
     @Test

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 class UnreplicatedDataTest {
     private static final ByteString TEN_BYTES = ByteString.copyFrom(new byte[10]);
 
-    private final AtomicLong heldByAll = new AtomicLong();
-    private final UnreplicatedData data = new UnreplicatedData(heldByAll, 50);
+    private final AtomicLong totalBytes = new AtomicLong();
+    private final UnreplicatedData data = new UnreplicatedData(totalBytes, 50);
 
     @Test
     void entriesThatAFollowerStillNeedsStay() {
@@ -58,7 +58,7 @@ class UnreplicatedDataTest {
     @Test
     void theDataOfOtherGroupsCountsToo() {
         put(1, 4);
-        var other = new UnreplicatedData(heldByAll, 50);
+        var other = new UnreplicatedData(totalBytes, 50);
         for (int index = 1; index <= 4; index++) {
             other.put(index, TEN_BYTES);
         }
@@ -69,7 +69,7 @@ class UnreplicatedDataTest {
         other.release(0);
 
         assertThat(held()).containsExactly(4);
-        assertThat(heldByAll).hasValue(50);
+        assertThat(totalBytes).hasValue(50);
     }
 
     @Test

@@ -64,9 +64,9 @@ class LeaderlessGroupTest {
 
     @Test
     void aFailedFirstElectionIsRetried() throws Exception {
-        Map<Object, Integer> asked = new ConcurrentHashMap<>();
+        Map<Object, Integer> voteRequests = new ConcurrentHashMap<>();
         CodeInjectionForTesting.put(VOTE, (voter, candidate, details) -> {
-            if (asked.merge(candidate, 1, Integer::sum) <= OTHERS) {
+            if (voteRequests.merge(candidate, 1, Integer::sum) <= OTHERS) {
                 throw new IllegalStateException("no votes in the first election");
             }
             return true;
@@ -75,19 +75,20 @@ class LeaderlessGroupTest {
         startAll();
 
         assertThat(propose(hosts.get(0))).succeedsWithin(DEADLINE);
-        assertThat(asked.values()).anyMatch(times -> times > OTHERS);
+        assertThat(voteRequests.values()).anyMatch(times -> times > OTHERS);
     }
 
     @Test
     void aSimulatedLeaderThatDiesBeforeItsFirstMessageIsReplaced() throws Exception {
         CodeInjectionForTesting.put(APPEND, (follower, leader, details) -> {
-            throw new IllegalStateException("not heard");
+            throw new IllegalStateException("dropped");
         });
         startAll();
-        RaftHost unheard = await().until(this::leading, Optional::isPresent).orElseThrow();
+        RaftHost isolatedLeader =
+                await().until(this::leading, Optional::isPresent).orElseThrow();
 
-        hosts.remove(unheard);
-        unheard.close();
+        hosts.remove(isolatedLeader);
+        isolatedLeader.close();
         CodeInjectionForTesting.remove(APPEND);
 
         assertThat(propose(hosts.get(0))).succeedsWithin(DEADLINE);
@@ -97,7 +98,7 @@ class LeaderlessGroupTest {
     void aFailedCandidateCanStartAnotherElection() throws Exception {
         startAll();
         assertThat(propose(hosts.get(0))).succeedsWithin(DEADLINE);
-        await().until(this::allHaveTheSame);
+        await().until(this::allLogsAreEqual);
         RaftHost dead = leading().orElseThrow();
         hosts.remove(dead);
         dead.close();
@@ -118,37 +119,37 @@ class LeaderlessGroupTest {
     }
 
     @Test
-    void aReplicaThatDoesNotHearTheLeaderRequestsPreVotesButDoesNotReplaceIt() throws Exception {
+    void aReplicaWithoutHeartbeatsRequestsPreVotesButDoesNotReplaceTheLeader() throws Exception {
         startAll();
         assertThat(propose(hosts.get(0))).succeedsWithin(DEADLINE);
-        await().until(this::allHaveTheSame);
+        await().until(this::allLogsAreEqual);
         RaftHost leader = leading().orElseThrow();
         long term = status(leader).term();
-        int deaf = leader == hosts.get(0) ? 1 : 0;
-        Object deafId = PeerIds.of(members.get(deaf).nodeId());
-        Map<Object, Integer> asked = new ConcurrentHashMap<>();
+        int isolated = leader == hosts.get(0) ? 1 : 0;
+        Object isolatedId = PeerIds.of(members.get(isolated).nodeId());
+        Map<Object, Integer> voteRequests = new ConcurrentHashMap<>();
         CodeInjectionForTesting.put(APPEND, (follower, from, details) -> {
-            if (follower.equals(deafId)) {
-                throw new IllegalStateException("not heard");
+            if (follower.equals(isolatedId)) {
+                throw new IllegalStateException("dropped");
             }
             return true;
         });
         CodeInjectionForTesting.put(VOTE, (voter, candidate, details) -> {
-            asked.merge(candidate, 1, Integer::sum);
+            voteRequests.merge(candidate, 1, Integer::sum);
             return true;
         });
 
-        hosts.get(deaf).close();
-        hosts.set(deaf, start(members.get(deaf)));
-        await().until(() -> asked.getOrDefault(deafId, 0) >= 3 * OTHERS);
+        hosts.get(isolated).close();
+        hosts.set(isolated, start(members.get(isolated)));
+        await().until(() -> voteRequests.getOrDefault(isolatedId, 0) >= 3 * OTHERS);
         CodeInjectionForTesting.remove(APPEND);
 
         // The next heartbeat is minutes away.
         assertThat(propose(leader)).succeedsWithin(DEADLINE);
-        await().until(() -> status(hosts.get(deaf)).leaderId() != 0);
+        await().until(() -> status(hosts.get(isolated)).leaderId() != 0);
         assertThat(status(leader).leader()).isTrue();
         assertThat(hosts).allSatisfy(host -> assertThat(status(host).term()).isEqualTo(term));
-        assertThat(asked).containsOnlyKeys(deafId);
+        assertThat(voteRequests).containsOnlyKeys(isolatedId);
     }
 
     private void startAll() throws IOException {
@@ -183,7 +184,7 @@ class LeaderlessGroupTest {
         return host.status(GROUP).orElseThrow();
     }
 
-    private boolean allHaveTheSame() {
+    private boolean allLogsAreEqual() {
         Stream<Optional<EntryPosition>> ends =
                 hosts.stream().map(host -> host.position(GROUP).map(ReplicaPosition::last));
         return ends.distinct().count() == 1;

@@ -54,7 +54,7 @@ class OvertakenElectionTest {
             await().atMost(DEADLINE).until(() -> {
                 // Its own election ends at once, since no other member answers.
                 synchronized (division) {
-                    return RatisCandidate.ofThisRatis().startElection(division) && failsToBecomeLeader(division);
+                    return RatisCandidate.create().startElection(division) && failsToBecomeLeader(division);
                 }
             });
 
@@ -78,7 +78,7 @@ class OvertakenElectionTest {
                     .rootCause()
                     .hasMessageContaining("elected in term");
 
-            // It was told to step down, and rejects proposals until it does.
+            // The leader must step down, and rejects proposals until it has.
             await().atMost(DEADLINE)
                     .untilAsserted(() -> assertThat(propose(host, alone)).succeedsWithin(DEADLINE));
             // A single replica commits whatever it has appended.

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Followers learn of a commit with the next entry or heartbeat. Here there are none, so they must be told. */
+/** Followers learn of a commit with the next entry or heartbeat. Here there is neither, so it must be announced. */
 class AnnouncedCommitsTest {
     private static final UUID GROUP = new UUID(29, 4_711);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -45,7 +45,7 @@ class AnnouncedCommitsTest {
         }
     }
 
-    /** Some come while a follower is still writing the entry, and would be ignored then. */
+    /** Some announcements come while a follower is still writing the entry, and would be ignored then. */
     @Test
     void allReplicasApplyAnAnnouncedCommandThoughNothingFollows() throws Exception {
         List<RaftMember> members = LoopbackMembers.of(3);

@@ -13,36 +13,36 @@ class AppendBudgetTest {
 
     @Test
     void eachNodeHasItsOwnLimit() {
-        assertThat(budget.tryTake(ONE, 60, true)).isTrue();
-        assertThat(budget.tryTake(ONE, 60, true)).isFalse();
-        assertThat(budget.tryTake(ONE, 40, true)).isTrue();
-        assertThat(budget.tryTake(OTHER, 100, true)).isTrue();
+        assertThat(budget.tryAcquire(ONE, 60, true)).isTrue();
+        assertThat(budget.tryAcquire(ONE, 60, true)).isFalse();
+        assertThat(budget.tryAcquire(ONE, 40, true)).isTrue();
+        assertThat(budget.tryAcquire(OTHER, 100, true)).isTrue();
     }
 
     @Test
     void releasedBytesCanBeReservedAgain() {
-        budget.tryTake(ONE, 100, true);
+        budget.tryAcquire(ONE, 100, true);
         budget.correct(ONE, 100, 30);
-        assertThat(budget.tryTake(ONE, 70, true)).isTrue();
+        assertThat(budget.tryAcquire(ONE, 70, true)).isTrue();
 
-        budget.giveBack(ONE, 30);
-        assertThat(budget.tryTake(ONE, 30, true)).isTrue();
-        assertThat(budget.tryTake(ONE, 1, true)).isFalse();
+        budget.release(ONE, 30);
+        assertThat(budget.tryAcquire(ONE, 30, true)).isTrue();
+        assertThat(budget.tryAcquire(ONE, 1, true)).isFalse();
     }
 
     @Test
     void aRequestLargerThanTheBudgetIsSentAlone() {
-        assertThat(budget.tryTake(ONE, 500, true)).isTrue();
-        assertThat(budget.tryTake(ONE, 1, true)).isFalse();
-        budget.giveBack(ONE, 500);
-        assertThat(budget.tryTake(ONE, 500, true)).isTrue();
+        assertThat(budget.tryAcquire(ONE, 500, true)).isTrue();
+        assertThat(budget.tryAcquire(ONE, 1, true)).isFalse();
+        budget.release(ONE, 500);
+        assertThat(budget.tryAcquire(ONE, 500, true)).isTrue();
     }
 
     @Test
     void committedEntriesLeaveRoomForNewOnes() {
-        assertThat(budget.tryTake(ONE, 30, false)).isTrue();
-        assertThat(budget.tryTake(ONE, 20, false)).isFalse();
-        assertThat(budget.tryTake(ONE, 70, true)).isTrue();
-        assertThat(budget.tryTake(OTHER, 50, false)).isTrue();
+        assertThat(budget.tryAcquire(ONE, 30, false)).isTrue();
+        assertThat(budget.tryAcquire(ONE, 20, false)).isFalse();
+        assertThat(budget.tryAcquire(ONE, 70, true)).isTrue();
+        assertThat(budget.tryAcquire(OTHER, 50, false)).isTrue();
     }
 }

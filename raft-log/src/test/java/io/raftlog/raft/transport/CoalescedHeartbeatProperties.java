@@ -30,16 +30,16 @@ class CoalescedHeartbeatProperties {
     }
 
     @Property
-    void anAnswerIsReadAsItWasWritten(@ForAll @Size(max = 100) List<Boolean> followed) {
+    void aResponseIsReadAsItWasWritten(@ForAll @Size(max = 100) List<Boolean> followed) {
         var bits = new BitSet();
         IntStream.range(0, followed.size()).forEach(i -> bits.set(i, followed.get(i)));
 
-        assertThat(CoalescedHeartbeat.readAnswer(CoalescedHeartbeat.answer(bits)))
+        assertThat(CoalescedHeartbeat.readResponse(CoalescedHeartbeat.response(bits)))
                 .isEqualTo(bits);
     }
 
     @Property
-    void noBytesMakeTheReaderFailInAnotherWay(@ForAll @Size(max = 64) byte[] bytes) {
+    void arbitraryBytesAreDecodedOrRejected(@ForAll @Size(max = 64) byte[] bytes) {
         ByteString hostile = ByteString.copyFrom(bytes);
         try {
             assertThat(CoalescedHeartbeat.read(hostile).toBytes()).isEqualTo(hostile);

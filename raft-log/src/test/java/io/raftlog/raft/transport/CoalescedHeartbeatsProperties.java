@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
 class CoalescedHeartbeatsProperties {
     private static final long TERM = 3;
 
-    /** A sender that does what it is told. */
+    /** A sender that records the callbacks. */
     private static final class Sender implements CoalescedHeartbeats.Sender {
         private final RaftGroupId group;
         private final RaftPeerId follower;
         private boolean busy;
-        private boolean spokenFor;
+        private boolean coalesced;
 
         Sender(int group, int follower) {
             this.group = RaftGroupId.valueOf(new UUID(17, group + 1L));
@@ -49,13 +49,13 @@ class CoalescedHeartbeatsProperties {
         }
 
         @Override
-        public void confirmed(Timestamp saidAt) {
-            spokenFor = true;
+        public void confirmed(Timestamp sentAt) {
+            coalesced = true;
         }
 
         @Override
         public void notConfirmed() {
-            spokenFor = false;
+            coalesced = false;
         }
     }
 
@@ -64,7 +64,7 @@ class CoalescedHeartbeatsProperties {
     /** Groups whose followers follow another leader. */
     private final Set<RaftGroupId> lost = new HashSet<>();
 
-    private final List<RaftPeerId> told = new ArrayList<>();
+    private final List<RaftPeerId> recipients = new ArrayList<>();
 
     @Property(tries = 300)
     void coalescedHeartbeatsReplaceAnIdleSendersOwnWhileItsFollowerConfirms(
@@ -80,7 +80,7 @@ class CoalescedHeartbeatsProperties {
         for (int round = 0; round < 5; round++) {
             unreachable.clear();
             lost.clear();
-            told.clear();
+            recipients.clear();
             if (random.nextBoolean()) {
                 unreachable.add(RaftPeerId.valueOf("n" + random.nextInt(2, 5)));
             }
@@ -93,9 +93,9 @@ class CoalescedHeartbeatsProperties {
 
             heartbeats.send();
 
-            assertThat(told).doesNotHaveDuplicates();
+            assertThat(recipients).doesNotHaveDuplicates();
             assertThat(senders)
-                    .allSatisfy(sender -> assertThat(sender.spokenFor)
+                    .allSatisfy(sender -> assertThat(sender.coalesced)
                             .isEqualTo(!sender.busy
                                     && !lost.contains(sender.group)
                                     && !unreachable.contains(sender.follower)));
@@ -103,7 +103,7 @@ class CoalescedHeartbeatsProperties {
     }
 
     private CompletableFuture<BitSet> send(RaftPeerId to, List<Led> groups) {
-        told.add(to);
+        recipients.add(to);
         if (unreachable.contains(to)) {
             return CompletableFuture.failedFuture(new IOException("connection refused"));
         }

@@ -34,7 +34,7 @@ class DurableVotesTest {
                     .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(GROUP.toByteString())))
             .setCandidateTerm(7)
             .build();
-    private static final String ASKED = "asked for n1 in 7 of " + GROUP.getUuid();
+    private static final String CONFIRMATION = "confirm n1 in 7 of " + GROUP.getUuid();
 
     private static final RequestVoteReplyProto GRANTED = RequestVoteReplyProto.newBuilder()
             .setServerReply(RaftRpcReplyProto.newBuilder().setSuccess(true))
@@ -44,7 +44,7 @@ class DurableVotesTest {
     private final List<String> events = new ArrayList<>();
     private boolean confirmed = true;
     private final DurableVotes votes = (group, term, votedFor) -> {
-        events.add("asked for " + votedFor + " in " + term + " of " + group.getUuid());
+        events.add("confirm " + votedFor + " in " + term + " of " + group.getUuid());
         return confirmed;
     };
     private final RaftServer server = (RaftServer) Proxy.newProxyInstance(
@@ -56,20 +56,20 @@ class DurableVotesTest {
                 return GRANTED;
             });
 
-    private static final StateHandler NO_STATE = question -> ByteString.EMPTY;
+    private static final StateHandler NO_STATE = request -> ByteString.EMPTY;
 
     @Test
     void aVoteIsSentOnceItIsDurable() throws Exception {
-        calls(votes).handle(FrameKind.VOTE, REQUEST.toByteString()).thenRun(() -> events.add("answered"));
+        calls(votes).handle(FrameKind.VOTE, REQUEST.toByteString()).thenRun(() -> events.add("replied"));
 
-        assertThat(events).containsExactly("requestVote", ASKED, "answered");
+        assertThat(events).containsExactly("requestVote", CONFIRMATION, "replied");
     }
 
     @Test
     void aSecondVoteInATermIsNotSent() throws Exception {
         confirmed = false;
 
-        RequestVoteReplyProto reply = answer(REQUEST);
+        RequestVoteReplyProto reply = replyTo(REQUEST);
 
         assertThat(reply)
                 .isEqualTo(GRANTED.toBuilder()
@@ -82,7 +82,7 @@ class DurableVotesTest {
     void aPreVoteIsNoVote() throws Exception {
         confirmed = false;
 
-        assertThat(answer(REQUEST.toBuilder().setPreVote(true).build())).isEqualTo(GRANTED);
+        assertThat(replyTo(REQUEST.toBuilder().setPreVote(true).build())).isEqualTo(GRANTED);
         assertThat(events).containsExactly("requestVote");
     }
 
@@ -101,7 +101,7 @@ class DurableVotesTest {
             confirmed = false;
             assertThatThrownBy(() -> transport.requestVote(REQUEST))
                     .hasMessageContaining("is not a candidate in term 7");
-            assertThat(events).containsExactly(ASKED);
+            assertThat(events).containsExactly(CONFIRMATION);
 
             confirmed = true;
             // The address of the other node is unknown, so sending fails. The vote was allowed.
@@ -138,7 +138,7 @@ class DurableVotesTest {
                 Runnable::run);
     }
 
-    private RequestVoteReplyProto answer(RequestVoteRequestProto request) throws Exception {
+    private RequestVoteReplyProto replyTo(RequestVoteRequestProto request) throws Exception {
         return (RequestVoteReplyProto) ((Frame.Payload.Message) calls(votes)
                         .handle(FrameKind.VOTE, request.toByteString())
                         .join())

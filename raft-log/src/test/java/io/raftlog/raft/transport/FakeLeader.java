@@ -26,7 +26,7 @@ public final class FakeLeader {
 
     private Members members;
 
-    public final RaftServer.Division division = answering(
+    public final RaftServer.Division division = stub(
             RaftServer.Division.class,
             Map.of(
                     "getId", () -> peerId(OWN_ID),
@@ -50,18 +50,18 @@ public final class FakeLeader {
     /** Sends to one follower. Calls are numbered from 0. */
     final class Sender {
         private long nextCall;
-        private int heartbeatsAskedFor;
+        private int triggeredHeartbeats;
 
         private final LogAppender appender;
 
         private Sender(int nodeId) {
-            this.appender = answering(
+            this.appender = stub(
                     LogAppender.class,
                     Map.of(
                             "getFollowerId", () -> peerId(nodeId),
                             "getCallId", () -> nextCall,
                             "getServer", () -> division,
-                            "triggerHeartbeat", () -> heartbeatsAskedFor++));
+                            "triggerHeartbeat", () -> triggeredHeartbeats++));
         }
 
         LogAppender appender() {
@@ -77,8 +77,8 @@ public final class FakeLeader {
             return nextCall;
         }
 
-        int heartbeatsAskedFor() {
-            return heartbeatsAskedFor;
+        int triggeredHeartbeats() {
+            return triggeredHeartbeats;
         }
     }
 
@@ -122,7 +122,7 @@ public final class FakeLeader {
     }
 
     /** Ratis' interfaces have dozens of methods; only these, given by name, are implemented. */
-    private static <T> T answering(Class<T> type, Map<String, Supplier<?>> answers) {
+    private static <T> T stub(Class<T> type, Map<String, Supplier<?>> methods) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> switch (method.getName()) {
                     case "equals" -> proxy == args[0];
@@ -130,8 +130,8 @@ public final class FakeLeader {
                     case "toString" -> type.getSimpleName();
                     default ->
                         method.getReturnType() == void.class
-                                ? run(answer(answers, method))
-                                : answer(answers, method).get();
+                                ? run(implementation(methods, method))
+                                : implementation(methods, method).get();
                 }));
     }
 
@@ -140,8 +140,8 @@ public final class FakeLeader {
         return null;
     }
 
-    private static Supplier<?> answer(Map<String, Supplier<?>> answers, Method method) {
-        return Optional.ofNullable(answers.get(method.getName()))
+    private static Supplier<?> implementation(Map<String, Supplier<?>> methods, Method method) {
+        return Optional.ofNullable(methods.get(method.getName()))
                 .orElseThrow(() -> new UnsupportedOperationException(method.toString()));
     }
 }

@@ -44,7 +44,7 @@ final class FakeServer {
                 DivisionInfo info = info(0, false, closing.test((RaftGroupId) args[0]));
                 yield proxy(
                         RaftServer.Division.class,
-                        (division, asked, none) -> asked.getName().equals("getInfo") ? info : members);
+                        (division, called, none) -> called.getName().equals("getInfo") ? info : members);
             }
             case "installSnapshot" -> installing.install((InstallSnapshotRequestProto) args[0]);
             default -> throw new UnsupportedOperationException(method.getName());

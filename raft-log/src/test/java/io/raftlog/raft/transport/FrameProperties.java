@@ -33,10 +33,10 @@ class FrameProperties {
 
     /** Nodes are upgraded one by one, so versions are mixed for a while. */
     @Property
-    void aFrameOfALaterVersionEndsWhereItSays(
+    void aFrameOfAnUnknownKindIsReadWhole(
             @ForAll @ByteRange(min = 100) byte kind, @ForAll long call, @ForAll byte[] payload) {
         byte[] written =
-                bytesOf(new Frame(FrameKind.LOOK, call, new Frame.Payload.Bytes(ByteString.copyFrom(payload))));
+                bytesOf(new Frame(FrameKind.PROBE, call, new Frame.Payload.Bytes(ByteString.copyFrom(payload))));
         written[Integer.BYTES] = kind;
 
         Frame read = read(written);
@@ -56,7 +56,7 @@ class FrameProperties {
     }
 
     @Property
-    void noBytesMakeTheReaderFailInAnotherWayOrTakeMoreThanTheLimit(@ForAll @Size(max = 64) byte[] bytes) {
+    void arbitraryBytesAreDecodedOrRejected(@ForAll @Size(max = 64) byte[] bytes) {
         try {
             assertThat(read(bytes).bytes().size()).isLessThan(bytes.length);
         } catch (UncheckedIOException refused) {
@@ -78,7 +78,7 @@ class FrameProperties {
     void memoryIsAllocatedForReceivedBytesNotForTheAnnouncedLength(
             @ForAll @IntRange(min = 300_000, max = Frame.MAX_BYTES) int announced,
             @ForAll @IntRange(max = 250_000) int sent) {
-        var asked = new AtomicInteger();
+        var largestRead = new AtomicInteger();
         byte[] bytes = ByteBuffer.allocate(13 + sent)
                 .putInt(announced)
                 .put(FrameKind.APPEND.id())
@@ -86,13 +86,13 @@ class FrameProperties {
         var in = new DataInputStream(new ByteArrayInputStream(bytes) {
             @Override
             public synchronized int read(byte[] into, int offset, int length) {
-                asked.accumulateAndGet(length, Math::max);
+                largestRead.accumulateAndGet(length, Math::max);
                 return super.read(into, offset, length);
             }
         });
 
         assertThatThrownBy(() -> Frame.readFrom(in)).isInstanceOf(EOFException.class);
-        assertThat(asked).hasValueLessThanOrEqualTo(256 << 10);
+        assertThat(largestRead).hasValueLessThanOrEqualTo(256 << 10);
     }
 
     @Property(tries = 20)

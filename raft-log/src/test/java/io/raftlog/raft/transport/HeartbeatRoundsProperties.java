@@ -25,7 +25,7 @@ import net.jqwik.api.constraints.Size;
 /** Node 1 leads, and confirms that it still does with a round of messages. */
 class HeartbeatRoundsProperties {
     private static final int LEADER = 1;
-    private static final int MOST_NODES = 5;
+    private static final int MAX_NODES = 5;
 
     private final HeartbeatRounds rounds = new HeartbeatRounds();
 
@@ -46,14 +46,14 @@ class HeartbeatRoundsProperties {
 
     @Property
     void aRoundEndsWhenMajoritiesHaveAcceptedCallsSentAfterItsStart(
-            @ForAll @Size(min = 1, max = MOST_NODES) Set<@IntRange(min = 1, max = MOST_NODES) Integer> voters,
-            @ForAll @Size(max = MOST_NODES) Set<@IntRange(min = 1, max = MOST_NODES) Integer> former,
+            @ForAll @Size(min = 1, max = MAX_NODES) Set<@IntRange(min = 1, max = MAX_NODES) Integer> voters,
+            @ForAll @Size(max = MAX_NODES) Set<@IntRange(min = 1, max = MAX_NODES) Integer> former,
             @ForAll("steps") List<Step> steps) {
         // A new one for each try.
         HeartbeatRounds rounds = new HeartbeatRounds();
         FakeLeader leader = new FakeLeader(voters, former);
         Map<Integer, Sender> senders = new HashMap<>();
-        for (int nodeId = 2; nodeId <= MOST_NODES; nodeId++) {
+        for (int nodeId = 2; nodeId <= MAX_NODES; nodeId++) {
             senders.put(nodeId, begin(rounds, leader, nodeId));
         }
         List<Round> begun = new ArrayList<>();
@@ -96,7 +96,7 @@ class HeartbeatRoundsProperties {
         Arbitrary<Kind> kinds = Arbitraries.of(Kind.BEGIN, Kind.SEND, Kind.SEND, Kind.ACCEPT, Kind.ACCEPT);
         return Combinators.combine(
                         kinds,
-                        Arbitraries.integers().between(2, MOST_NODES),
+                        Arbitraries.integers().between(2, MAX_NODES),
                         Arbitraries.integers().between(0, 3))
                 .as(Step::new)
                 .list()
@@ -109,15 +109,15 @@ class HeartbeatRoundsProperties {
     }
 
     @Example
-    void aRoundAsksAllFollowersAtOnce() {
+    void aRoundTriggersHeartbeatsToAllFollowers() {
         FakeLeader leader = new FakeLeader(Set.of(1, 2, 3));
         Sender second = begin(rounds, leader, 2);
         Sender third = begin(rounds, leader, 3);
 
         rounds.begin(leader.division);
 
-        assertThat(second.heartbeatsAskedFor()).isEqualTo(1);
-        assertThat(third.heartbeatsAskedFor()).isEqualTo(1);
+        assertThat(second.triggeredHeartbeats()).isEqualTo(1);
+        assertThat(third.triggeredHeartbeats()).isEqualTo(1);
     }
 
     @Example
@@ -130,7 +130,7 @@ class HeartbeatRoundsProperties {
         rounds.accepted(second.appender(), before);
 
         assertThat(round).isNotDone();
-        assertThat(second.heartbeatsAskedFor()).isEqualTo(2);
+        assertThat(second.triggeredHeartbeats()).isEqualTo(2);
         rounds.accepted(second.appender(), second.send());
         assertThat(round).isCompleted();
     }

@@ -27,27 +27,27 @@ class LeaderConfirmationsTest {
     private final RaftServer server =
             FakeServer.of(TERM, candidates::contains, group -> false, append -> new CompletableFuture<>());
     private final OpeningGroups opening = new OpeningGroups();
-    private final List<RaftServer.Division> putOff = new ArrayList<>();
-    private final LeaderConfirmations confirmations = new LeaderConfirmations(server, opening, putOff::add);
+    private final List<RaftServer.Division> postpone = new ArrayList<>();
+    private final LeaderConfirmations confirmations = new LeaderConfirmations(server, opening, postpone::add);
 
     @Test
     void aFollowerOfThisLeaderInThisTermConfirmsAndResetsItsTimeout() {
         assertThat(confirm(FakeServer.LEADER, new Led(ONE, TERM), new Led(OTHER, TERM)))
                 .isEqualTo(bits(0, 1));
-        assertThat(putOff).hasSize(2);
+        assertThat(postpone).hasSize(2);
     }
 
     @Test
     void aLeaderOfAnotherTermIsNotConfirmed() {
         assertThat(confirm(FakeServer.LEADER, new Led(ONE, TERM - 1), new Led(OTHER, TERM + 1)))
                 .isEqualTo(bits());
-        assertThat(putOff).isEmpty();
+        assertThat(postpone).isEmpty();
     }
 
     @Test
     void anotherLeaderIsNotConfirmed() {
         assertThat(confirm(RaftPeerId.valueOf("n9"), new Led(ONE, TERM))).isEqualTo(bits());
-        assertThat(putOff).isEmpty();
+        assertThat(postpone).isEmpty();
     }
 
     @Test
@@ -57,7 +57,7 @@ class LeaderConfirmationsTest {
 
         assertThat(confirm(FakeServer.LEADER, new Led(ONE, TERM), new Led(OTHER, TERM)))
                 .isEqualTo(bits());
-        assertThat(putOff).isEmpty();
+        assertThat(postpone).isEmpty();
     }
 
     private BitSet confirm(RaftPeerId leader, Led... groups) {

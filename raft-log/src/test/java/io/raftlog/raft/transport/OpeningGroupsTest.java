@@ -27,9 +27,9 @@ class OpeningGroupsTest {
     private static final RaftGroupId GROUP = RaftGroupId.valueOf(new UUID(17, 42));
     private static final RaftGroupId OTHER = RaftGroupId.valueOf(new UUID(17, 43));
 
-    private final List<RaftGroupId> handedOn = new ArrayList<>();
+    private final List<RaftGroupId> forwarded = new ArrayList<>();
     private final RaftServer server = FakeServer.of(0, group -> false, group -> false, append -> {
-        handedOn.add(ProtoUtils.toRaftGroupId(append.getServerRequest().getRaftGroupId()));
+        forwarded.add(ProtoUtils.toRaftGroupId(append.getServerRequest().getRaftGroupId()));
         return CompletableFuture.completedFuture(AppendEntriesReplyProto.getDefaultInstance());
     });
     private final OpeningGroups opening = new OpeningGroups();
@@ -37,7 +37,7 @@ class OpeningGroupsTest {
             server,
             payload -> new CompletableFuture<>(),
             (group, term, votedFor) -> true,
-            question -> ByteString.EMPTY,
+            request -> ByteString.EMPTY,
             opening,
             new NewReplicaVotes(),
             Runnable::run);
@@ -68,7 +68,7 @@ class OpeningGroupsTest {
                                 .build()
                                 .toByteString()))
                 .isCompletedExceptionally();
-        assertThat(handedOn).isEmpty();
+        assertThat(forwarded).isEmpty();
     }
 
     @Test
@@ -78,7 +78,7 @@ class OpeningGroupsTest {
         opening.end(GROUP);
         calls.handle(FrameKind.APPEND, append(GROUP));
 
-        assertThat(handedOn).containsExactly(OTHER, GROUP);
+        assertThat(forwarded).containsExactly(OTHER, GROUP);
     }
 
     private static ByteString append(RaftGroupId group) {

@@ -59,7 +59,7 @@ class PeerCallsTest {
             server,
             payload -> new CompletableFuture<>(),
             (voting, term, votedFor) -> true,
-            question -> ByteString.EMPTY,
+            request -> ByteString.EMPTY,
             new OpeningGroups(),
             new NewReplicaVotes(),
             threads);
@@ -117,7 +117,7 @@ class PeerCallsTest {
 
     /** The last append of an old leader, and the first one of the new leader. */
     @Test
-    void appendsOfAGroupThatComeAtOnceAreHandledOneAfterTheOther() throws Exception {
+    void concurrentAppendsOfAGroupAreSerialized() throws Exception {
         RaftGroupId group = RaftGroupId.randomId();
         stopping.add(group);
         Future<CompletableFuture<?>> first = threads.submit(() -> handle(append(group, 1)));
@@ -144,7 +144,7 @@ class PeerCallsTest {
                 server,
                 payload -> new CompletableFuture<>(),
                 (voting, term, votedFor) -> true,
-                question -> ByteString.EMPTY,
+                request -> ByteString.EMPTY,
                 new OpeningGroups(),
                 new NewReplicaVotes(),
                 task -> threads.execute(() -> {
@@ -201,7 +201,7 @@ class PeerCallsTest {
                 }),
                 payload -> new CompletableFuture<>(),
                 (voting, term, votedFor) -> true,
-                question -> ByteString.EMPTY,
+                request -> ByteString.EMPTY,
                 new OpeningGroups(),
                 new NewReplicaVotes(),
                 executor);

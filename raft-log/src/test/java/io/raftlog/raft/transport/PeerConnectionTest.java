@@ -42,12 +42,12 @@ class PeerConnectionTest {
         var held = new ConcurrentLinkedQueue<Runnable>();
         PeerConnection connection = connect(listen((kind, payload) -> {
             var reply = new CompletableFuture<Frame.Payload>();
-            Runnable answer = () -> reply.complete(new Frame.Payload.Bytes(payload));
+            Runnable respond = () -> reply.complete(new Frame.Payload.Bytes(payload));
             // Every other reply is delayed until after the next call.
             if (payload.byteAt(payload.size() - 1) % 2 == 0) {
-                held.add(answer);
+                held.add(respond);
             } else {
-                answer.run();
+                respond.run();
                 held.forEach(Runnable::run);
                 held.clear();
             }
@@ -121,7 +121,7 @@ class PeerConnectionTest {
     }
 
     @Test
-    void anAnswerOfAnUnknownKindFailsItsCallAlone() throws Exception {
+    void aReplyOfAnUnknownKindFailsOnlyItsCall() throws Exception {
         var later = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         opened.add(later);
         CompletableFuture<Void> served = CompletableFuture.runAsync(() -> {
@@ -141,9 +141,9 @@ class PeerConnectionTest {
         PeerConnection connection =
                 PeerConnection.to((InetSocketAddress) later.getLocalSocketAddress(), "n2", () -> {});
 
-        assertThatThrownBy(() -> get(connection.call(FrameKind.LOOK, number(1))))
+        assertThatThrownBy(() -> get(connection.call(FrameKind.PROBE, number(1))))
                 .hasCauseInstanceOf(RemoteFailureException.class);
-        assertThat(get(connection.call(FrameKind.LOOK, number(2))))
+        assertThat(get(connection.call(FrameKind.PROBE, number(2))))
                 .isEqualTo(number(2).bytes());
         served.get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
     }
@@ -161,10 +161,10 @@ class PeerConnectionTest {
         }));
         CompletableFuture<ByteString> open = connection.call(FrameKind.VOTE, number(1));
 
-        assertThatThrownBy(() -> get(connection.call(FrameKind.LOOK, number(Frame.MAX_PAYLOAD_BYTES + 1))))
+        assertThatThrownBy(() -> get(connection.call(FrameKind.PROBE, number(Frame.MAX_PAYLOAD_BYTES + 1))))
                 .hasCauseInstanceOf(RemoteFailureException.class)
                 .hasMessageContaining((Frame.MAX_PAYLOAD_BYTES + 1) + " bytes");
-        assertThat(get(connection.call(FrameKind.LOOK, number(Frame.MAX_PAYLOAD_BYTES)))
+        assertThat(get(connection.call(FrameKind.PROBE, number(Frame.MAX_PAYLOAD_BYTES)))
                         .size())
                 .isEqualTo(Frame.MAX_PAYLOAD_BYTES);
 
@@ -192,14 +192,14 @@ class PeerConnectionTest {
     @Test
     void aConnectionWithoutRepliesIsClosed() throws Exception {
         PeerConnection connection = connect(listen((kind, payload) -> new CompletableFuture<>()));
-        connection.closeIfSilentFor(0);
+        connection.closeIfUnresponsive(0);
         assertThat(connection.isBroken()).as("while no call is open").isFalse();
 
         CompletableFuture<ByteString> call = connection.call(FrameKind.APPEND, number(1));
-        connection.closeIfSilentFor(DEADLINE.toNanos());
-        assertThat(connection.isBroken()).as("before its time").isFalse();
+        connection.closeIfUnresponsive(DEADLINE.toNanos());
+        assertThat(connection.isBroken()).as("before the timeout").isFalse();
         await().until(() -> {
-            connection.closeIfSilentFor(1);
+            connection.closeIfUnresponsive(1);
             return connection.isBroken();
         });
         assertThat(call).failsWithin(DEADLINE);
@@ -217,12 +217,12 @@ class PeerConnectionTest {
                 .putInt(Integer.MAX_VALUE)
                 .array();
 
-        for (byte[] nonsense : List.of(http, later, hugeFrame)) {
-            try (var stranger = new Socket(
+        for (byte[] invalid : List.of(http, later, hugeFrame)) {
+            try (var client = new Socket(
                     InetAddress.getLoopbackAddress(), listener.address().getPort())) {
-                stranger.setSoTimeout((int) DEADLINE.toMillis());
-                stranger.getOutputStream().write(nonsense);
-                assertThat(endOf(stranger)).isTrue();
+                client.setSoTimeout((int) DEADLINE.toMillis());
+                client.getOutputStream().write(invalid);
+                assertThat(endOf(client)).isTrue();
             }
         }
 

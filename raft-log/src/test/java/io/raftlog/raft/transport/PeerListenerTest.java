@@ -30,7 +30,7 @@ class PeerListenerTest {
     private static final Frame.Payload LARGE = new Frame.Payload.Bytes(ByteString.copyFrom(new byte[64 << 10]));
     private static final int MANY_CALLS = 1_000_000;
     /** The limit for connections. */
-    private static final int ALL_CONNECTIONS = 256;
+    private static final int MAX_CONNECTIONS = 256;
 
     private final ExecutorService slow = Executors.newFixedThreadPool(4);
     private final AtomicInteger handled = new AtomicInteger();
@@ -46,24 +46,24 @@ class PeerListenerTest {
 
     @Test
     void aClientThatReadsNoRepliesIsPausedAndThenDisconnected() throws Exception {
-        var underWay = new Semaphore(8);
+        var inFlight = new Semaphore(8);
         PeerListener listener = listen((kind, payload) -> {
-            underWay.acquireUninterruptibly();
+            inFlight.acquireUninterruptibly();
             handled.incrementAndGet();
             return CompletableFuture.supplyAsync(
                     () -> {
-                        underWay.release();
+                        inFlight.release();
                         return LARGE;
                     },
                     slow);
         });
-        Socket greedy = connect(listener);
-        Thread asking = new Thread(() -> ask(greedy, MANY_CALLS));
-        asking.start();
+        Socket client = connect(listener);
+        Thread caller = new Thread(() -> sendCalls(client, MANY_CALLS));
+        caller.start();
 
         await().until(() -> {
             listener.closeStuckFor(TimeUnit.SECONDS.toNanos(1));
-            return !asking.isAlive();
+            return !caller.isAlive();
         });
 
         // 4 MiB of replies, and what the system buffers for a connection.
@@ -79,21 +79,20 @@ class PeerListenerTest {
         PeerConnection caller = PeerConnection.to(listener.address(), "n2", () -> {});
         opened.add(() -> caller.close(new IOException("the test is over")));
 
-        List<CompletableFuture<ByteString>> answers = new ArrayList<>();
+        List<CompletableFuture<ByteString>> replies = new ArrayList<>();
         for (int i = 0; i < 1_000; i++) {
-            answers.add(caller.call(FrameKind.LOOK, new Frame.Payload.Bytes(ByteString.EMPTY)));
+            replies.add(caller.call(FrameKind.PROBE, new Frame.Payload.Bytes(ByteString.EMPTY)));
         }
 
-        for (CompletableFuture<ByteString> answer : answers) {
-            assertThat(answer.get(DEADLINE.toSeconds(), TimeUnit.SECONDS).size())
-                    .isEqualTo(LARGE.size());
+        for (CompletableFuture<ByteString> reply : replies) {
+            assertThat(reply.get(DEADLINE.toSeconds(), TimeUnit.SECONDS).size()).isEqualTo(LARGE.size());
         }
     }
 
     @Test
     void anUnidentifiedConnectionIsClosedToAdmitANode() throws Exception {
         PeerListener listener = listen((kind, payload) -> CompletableFuture.completedFuture(LARGE));
-        for (int i = 0; i < ALL_CONNECTIONS; i++) {
+        for (int i = 0; i < MAX_CONNECTIONS; i++) {
             Socket silent = new Socket(
                     InetAddress.getLoopbackAddress(), listener.address().getPort());
             opened.add(silent);
@@ -102,13 +101,13 @@ class PeerListenerTest {
         PeerConnection node = PeerConnection.to(listener.address(), "n2", () -> {});
         opened.add(() -> node.close(new IOException("the test is over")));
 
-        assertThat(node.call(FrameKind.LOOK, new Frame.Payload.Bytes(ByteString.EMPTY)))
+        assertThat(node.call(FrameKind.PROBE, new Frame.Payload.Bytes(ByteString.EMPTY)))
                 .succeedsWithin(DEADLINE);
     }
 
-    /** Until the connection is closed. */
-    private static void ask(Socket socket, int times) {
-        ByteBuffer call = ByteBuffer.allocate(13).putInt(9).put(FrameKind.LOOK.id());
+    /** Sends calls until the connection is closed. */
+    private static void sendCalls(Socket socket, int times) {
+        ByteBuffer call = ByteBuffer.allocate(13).putInt(9).put(FrameKind.PROBE.id());
         try {
             OutputStream out = socket.getOutputStream();
             for (int i = 0; i < times; i++) {

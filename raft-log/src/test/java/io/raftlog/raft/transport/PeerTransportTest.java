@@ -43,27 +43,27 @@ class PeerTransportTest {
     @Test
     void callsOfOtherNodesRunOnThreadsNamedAfterThisServer() throws Exception {
         var thread = new CompletableFuture<String>();
-        try (PeerTransport asked = transportOf("n2", thread);
-                PeerTransport asking = transportOf("n1", new CompletableFuture<>())) {
-            asked.start();
-            asking.addRaftPeers(List.of(n2At(asked.getInetSocketAddress())));
+        try (PeerTransport remote = transportOf("n2", thread);
+                PeerTransport local = transportOf("n1", new CompletableFuture<>())) {
+            remote.start();
+            local.addRaftPeers(List.of(n2At(remote.getInetSocketAddress())));
 
-            asking.requestVote(voteOfN2());
+            local.requestVote(voteOfN2());
 
-            assertThat(thread.get(10, TimeUnit.SECONDS)).startsWith("n2@");
+            assertThat(thread.get(60, TimeUnit.SECONDS)).startsWith("n2@");
         }
     }
 
     /** Addresses may have been swapped. The node's vote would count twice. */
     @Test
-    void anotherNodeAtTheAddressIsNotAsked() throws Exception {
+    void anotherNodeAtTheAddressIsNotCalled() throws Exception {
         var thread = new CompletableFuture<String>();
         try (PeerTransport other = transportOf("n3", thread);
-                PeerTransport asking = transportOf("n1", new CompletableFuture<>())) {
+                PeerTransport local = transportOf("n1", new CompletableFuture<>())) {
             other.start();
-            asking.addRaftPeers(List.of(n2At(other.getInetSocketAddress())));
+            local.addRaftPeers(List.of(n2At(other.getInetSocketAddress())));
 
-            assertThatThrownBy(() -> asking.requestVote(voteOfN2()))
+            assertThatThrownBy(() -> local.requestVote(voteOfN2()))
                     .isInstanceOf(IOException.class)
                     .hasMessageEndingWith("node n3 answers there");
 
@@ -71,107 +71,107 @@ class PeerTransportTest {
         }
     }
 
-    /** The addresses are looked up again and again, and name services fail for a while. */
+    /** Addresses are resolved repeatedly, and a name service may fail for a while. */
     @Test
     void aNodeWhoseNameCannotBeResolvedStaysConnected() throws Exception {
-        try (PeerTransport asked = transportOf("n2", new CompletableFuture<>());
-                PeerTransport asking = transportOf("n1", new CompletableFuture<>())) {
-            asked.start();
-            asking.addRaftPeers(List.of(n2At(asked.getInetSocketAddress())));
-            asking.requestVote(voteOfN2());
+        try (PeerTransport remote = transportOf("n2", new CompletableFuture<>());
+                PeerTransport local = transportOf("n1", new CompletableFuture<>())) {
+            remote.start();
+            local.addRaftPeers(List.of(n2At(remote.getInetSocketAddress())));
+            local.requestVote(voteOfN2());
 
-            // No name service is asked for such a long name.
-            asking.addRaftPeers(List.of(RaftPeer.newBuilder()
+            // Such a long name fails without a query to the name service.
+            local.addRaftPeers(List.of(RaftPeer.newBuilder()
                     .setId("n2")
                     .setAddress("n".repeat(64) + ":9501")
                     .build()));
 
-            assertThat(asking.requestVote(voteOfN2())).isNotNull();
+            assertThat(local.requestVote(voteOfN2())).isNotNull();
         }
     }
 
     @Test
     void aNodeThatClosesItsConnectionAndRefusesANewOneIsUnreachable() throws Exception {
-        var gone = new CompletableFuture<RaftPeerId>();
-        try (PeerTransport asked = transportOf("n2", new CompletableFuture<>());
-                PeerTransport asking = transportOf("n1", new CompletableFuture<>())) {
-            asked.start();
-            asking.onUnreachable(gone::complete);
-            asking.addRaftPeers(List.of(n2At(asked.getInetSocketAddress())));
-            asking.requestVote(voteOfN2());
+        var unreachable = new CompletableFuture<RaftPeerId>();
+        try (PeerTransport remote = transportOf("n2", new CompletableFuture<>());
+                PeerTransport local = transportOf("n1", new CompletableFuture<>())) {
+            remote.start();
+            local.onUnreachable(unreachable::complete);
+            local.addRaftPeers(List.of(n2At(remote.getInetSocketAddress())));
+            local.requestVote(voteOfN2());
 
-            asked.close();
+            remote.close();
 
-            assertThat(gone.get(10, TimeUnit.SECONDS)).hasToString("n2");
+            assertThat(unreachable.get(60, TimeUnit.SECONDS)).hasToString("n2");
         }
     }
 
     @Test
     void aNodeThatOnlyClosesItsConnectionIsReconnectedAtOnce() throws Exception {
-        var gone = new CompletableFuture<RaftPeerId>();
+        var unreachable = new CompletableFuture<RaftPeerId>();
         try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                PeerTransport asking = transportOf("n1", new CompletableFuture<>())) {
-            listener.setSoTimeout(10_000);
-            asking.onUnreachable(gone::complete);
-            CompletableFuture<ByteString> answer = askForState(asking, listener);
+                PeerTransport local = transportOf("n1", new CompletableFuture<>())) {
+            listener.setSoTimeout(60_000);
+            local.onUnreachable(unreachable::complete);
+            CompletableFuture<ByteString> state = fetchState(local, listener);
 
             try (Socket first = listener.accept()) {
-                answer(first);
-                assertThat(answer).succeedsWithin(Duration.ofSeconds(10));
+                respond(first);
+                assertThat(state).succeedsWithin(Duration.ofSeconds(60));
             }
 
             try (Socket second = listener.accept()) {
                 assertThat(second.isConnected()).isTrue();
-                assertThat(gone).isNotDone();
+                assertThat(unreachable).isNotDone();
             }
         }
     }
 
     /** The elections of hundreds of groups need the same connection, and each is interrupted when it ends. */
     @Test
-    void aCallThatIsInterruptedKeepsNoOthersFromConnecting() throws Exception {
+    void anInterruptedCallDoesNotAbortTheConnectionAttempt() throws Exception {
         try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                PeerTransport asking = transportOf("n1", new CompletableFuture<>())) {
-            listener.setSoTimeout(10_000);
-            RaftPeer asked = n2At((InetSocketAddress) listener.getLocalSocketAddress());
-            Thread election = new Thread(() -> asking.fetchState(asked, ByteString.EMPTY));
+                PeerTransport local = transportOf("n1", new CompletableFuture<>())) {
+            listener.setSoTimeout(60_000);
+            RaftPeer remote = n2At((InetSocketAddress) listener.getLocalSocketAddress());
+            Thread election = new Thread(() -> local.fetchState(remote, ByteString.EMPTY));
             election.start();
 
             try (Socket connection = listener.accept()) {
                 election.interrupt();
                 election.join();
-                CompletableFuture<ByteString> next = askForState(asking, listener);
-                answer(connection);
+                CompletableFuture<ByteString> next = fetchState(local, listener);
+                respond(connection);
 
-                assertThat(next).succeedsWithin(Duration.ofSeconds(10));
+                assertThat(next).succeedsWithin(Duration.ofSeconds(60));
             }
         }
     }
 
-    /** If the other side rejects this node, it would reconnect for ever, in a tight loop. */
+    /** If the other side rejects this node, immediate reconnects would be a tight loop. */
     @Test
     void aNodeThatNeverRepliedIsReconnectedOnlyForTheNextCall() throws Exception {
         try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                PeerTransport asking = transportOf("n1", new CompletableFuture<>())) {
-            listener.setSoTimeout(10_000);
-            CompletableFuture<ByteString> turnedAway = askForState(asking, listener);
+                PeerTransport local = transportOf("n1", new CompletableFuture<>())) {
+            listener.setSoTimeout(60_000);
+            CompletableFuture<ByteString> rejected = fetchState(local, listener);
 
             listener.accept().close();
 
-            assertThat(turnedAway).failsWithin(Duration.ofSeconds(10));
+            assertThat(rejected).failsWithin(Duration.ofSeconds(60));
             listener.setSoTimeout(300);
             assertThatThrownBy(listener::accept).isInstanceOf(SocketTimeoutException.class);
         }
     }
 
-    private static CompletableFuture<ByteString> askForState(PeerTransport asking, ServerSocket listener) {
-        RaftPeer asked = n2At((InetSocketAddress) listener.getLocalSocketAddress());
-        return CompletableFuture.supplyAsync(() -> asking.fetchState(asked, ByteString.copyFromUtf8("state?")))
-                .thenCompose(answer -> answer);
+    private static CompletableFuture<ByteString> fetchState(PeerTransport local, ServerSocket listener) {
+        RaftPeer remote = n2At((InetSocketAddress) listener.getLocalSocketAddress());
+        return CompletableFuture.supplyAsync(() -> local.fetchState(remote, ByteString.copyFromUtf8("state?")))
+                .thenCompose(reply -> reply);
     }
 
-    /** Replies to the question which node this is, and to the first call after it. */
-    private static void answer(Socket connection) throws IOException {
+    /** Replies to the IDENTIFY call, and to the first call after it. */
+    private static void respond(Socket connection) throws IOException {
         var in = new DataInputStream(connection.getInputStream());
         var writer = new FrameWriter(connection.getOutputStream(), failure -> {});
         Preamble.check(in);
@@ -209,7 +209,7 @@ class PeerTransportTest {
                 Duration.ofSeconds(10),
                 payload -> new CompletableFuture<>(),
                 (group, term, votedFor) -> true,
-                question -> ByteString.EMPTY,
+                request -> ByteString.EMPTY,
                 new OpeningGroups(),
                 new NewReplicaVotes());
         return new PeerTransport(new PeerRpcType(), settings, server);

@@ -38,8 +38,8 @@ class QuietThreadsTest {
     private static final Duration NEVER = Duration.ofMinutes(10);
 
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
-    /** The threads with which plain Ratis answers appends. */
-    private static final String OF_ONE_GROUP = "-server-thread";
+    /** The name of the per-group threads on which plain Ratis handles appends. */
+    private static final String PER_GROUP_THREAD = "-server-thread";
 
     private static final FailStop FAIL = (reason, cause) -> {
         throw new AssertionError(reason, cause);
@@ -59,7 +59,7 @@ class QuietThreadsTest {
         }
     }
 
-    /** Ratis notifies its senders of each change of a commit index, several times for every entry. */
+    /** Ratis notifies its senders of each change of a commit index, several times forevery entry. */
     @Test
     void aSenderSleepsOnceForEachEntryThatItSends() throws Exception {
         List<RaftMember> members = startGroup(NEVER);
@@ -69,12 +69,12 @@ class QuietThreadsTest {
             propose(members);
         }
 
-        // It was 3.4 when each notification woke the sender.
+        // The ratio is about 3.4 if each notification wakes the sender.
         double sent = (members.size() - 1.0) * ENTRIES;
         assertThat((sleeps() - before) / sent).isLessThan(2);
     }
 
-    /** In an idle group. One thread sends coalesced heartbeats for all groups, which keep their leaders. */
+    /** One thread sends coalesced heartbeats for all idle groups, which keep their leaders. */
     @Slow("counts wake-ups for seconds")
     @Test
     void anIdleSenderKeepsSleeping() throws Exception {
@@ -92,7 +92,7 @@ class QuietThreadsTest {
         assertThat(term()).isEqualTo(term);
     }
 
-    /** Ratis may ignore the first heartbeat that a read asks for, and wait for the group's next one. */
+    /** Ratis may ignore the first heartbeat that a read triggers, and wait for the group's next one. */
     @Slow("waits for several heartbeat intervals")
     @Test
     void aRequestedHeartbeatIsFollowedByMore() throws Exception {
@@ -103,7 +103,7 @@ class QuietThreadsTest {
 
         assertThat(leader().readBarrier()).succeedsWithin(DEADLINE);
 
-        // Answering the read alone took one wake-up each, or two.
+        // The read alone accounts for one or two wake-ups of each sender.
         await().atMost(DEADLINE).until(() -> sleeps() - before >= 12);
     }
 
@@ -128,18 +128,18 @@ class QuietThreadsTest {
 
     /** Plain Ratis has a pool of these threads for each group, and starts them when the node is busiest. */
     @Test
-    void followersAnswerOnThreadsThatAllGroupsShare() throws Exception {
+    void followersReplyOnThreadsThatAllGroupsShare() throws Exception {
         List<RaftMember> members = startGroup(NEVER);
-        long before = sleepsOf(OF_ONE_GROUP);
+        long before = sleepsOf(PER_GROUP_THREAD);
 
         for (int entry = 0; entry < ENTRIES; entry++) {
             propose(members);
         }
 
-        assertThat(sleepsOf(OF_ONE_GROUP) - before).isLessThan(ENTRIES / 10);
+        assertThat(sleepsOf(PER_GROUP_THREAD) - before).isLessThan(ENTRIES / 10);
     }
 
-    /** Of all threads with such a name, since they started. */
+    /** The total number of waits of all threads with such a name. */
     private long sleepsOf(String name) {
         return Stream.of(threads.dumpAllThreads(false, false))
                 .filter(thread -> thread.getThreadName().contains(name))
@@ -164,7 +164,7 @@ class QuietThreadsTest {
         return members;
     }
 
-    /** Of the threads that send to a follower, since they started. */
+    /** The total number of waits of the two appender threads. */
     private long sleeps() {
         long[] senders = threadsIn(PipelinedLogAppender.class, "run")
                 .mapToLong(ThreadInfo::getThreadId)

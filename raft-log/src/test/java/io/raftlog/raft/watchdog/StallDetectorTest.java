@@ -9,69 +9,70 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class StallDetectorTest {
-    private static final int PATIENCE = 5;
+    private static final int MAX_STALLED_CHECKS = 5;
     private static final UUID GROUP = new UUID(17, 42);
     private static final UUID OTHER = new UUID(17, 43);
 
-    private final StallDetector watch = new StallDetector(PATIENCE);
+    private final StallDetector detector = new StallDetector(MAX_STALLED_CHECKS);
 
     @Test
     void anIdleGroupRaisesNoAlarm() {
-        assertThat(looks(100, group(GROUP, 7, 7, 7, 7))).isEmpty();
+        assertThat(checks(100, group(GROUP, 7, 7, 7, 7))).isEmpty();
     }
 
     @Test
     void aGroupThatAppliesSlowlyRaisesNoAlarm() {
         for (int applied = 0; applied < 20; applied++) {
-            assertThat(looks(PATIENCE, group(GROUP, 100, 100, 100, applied))).isEmpty();
+            assertThat(checks(MAX_STALLED_CHECKS, group(GROUP, 100, 100, 100, applied)))
+                    .isEmpty();
         }
     }
 
     @Test
     void committedEntriesThatAreNeverAppliedRaiseAnAlarm() {
-        assertThat(looks(PATIENCE, group(GROUP, 9, 9, 9, 7))).isEmpty();
+        assertThat(checks(MAX_STALLED_CHECKS, group(GROUP, 9, 9, 9, 7))).isEmpty();
 
-        assertThat(watch.look(List.of(group(OTHER, 3, 3, 3, 3), group(GROUP, 12, 12, 11, 7))))
-                .hasValueSatisfying(complaint -> {
-                    assertThat(complaint.group()).isEqualTo(GROUP);
-                    assertThat(complaint.reason()).contains("none is applied", "entry 7 of 11");
+        assertThat(detector.check(List.of(group(OTHER, 3, 3, 3, 3), group(GROUP, 12, 12, 11, 7))))
+                .hasValueSatisfying(stall -> {
+                    assertThat(stall.group()).isEqualTo(GROUP);
+                    assertThat(stall.reason()).contains("none is applied", "entry 7 of 11");
                 });
     }
 
     @Test
     void applyingThatCaughtUpOnceResetsTheStallCount() {
-        assertThat(looks(PATIENCE, group(GROUP, 9, 9, 9, 7))).isEmpty();
-        assertThat(looks(1, group(GROUP, 9, 9, 9, 9))).isEmpty();
+        assertThat(checks(MAX_STALLED_CHECKS, group(GROUP, 9, 9, 9, 7))).isEmpty();
+        assertThat(checks(1, group(GROUP, 9, 9, 9, 9))).isEmpty();
 
-        assertThat(looks(PATIENCE, group(GROUP, 12, 12, 11, 9))).isEmpty();
+        assertThat(checks(MAX_STALLED_CHECKS, group(GROUP, 12, 12, 11, 9))).isEmpty();
     }
 
     @Test
     void entriesThatNeverReachTheDiskRaiseAnAlarm() {
-        assertThat(looks(PATIENCE, group(GROUP, 9, 8, 8, 8))).isEmpty();
+        assertThat(checks(MAX_STALLED_CHECKS, group(GROUP, 9, 8, 8, 8))).isEmpty();
 
-        assertThat(looks(1, group(GROUP, 10, 8, 8, 8)))
+        assertThat(checks(1, group(GROUP, 10, 8, 8, 8)))
                 .hasValueSatisfying(
-                        complaint -> assertThat(complaint.reason()).contains("none reaches the disk", "entry 8 of 10"));
+                        stall -> assertThat(stall.reason()).contains("none reaches the disk", "entry 8 of 10"));
     }
 
-    /** On a slow disk a thousand new groups may wait half a minute and more, each for its turn. */
+    /** On a slow disk, each of a thousand new groups may be queued for more than half a minute. */
     @Test
-    void aGroupMayWaitForItsTurnWhileOthersMakeProgress() {
-        for (int turn = 0; turn < PATIENCE + 20; turn++) {
-            assertThat(watch.look(busy(200, turn))).isEmpty();
+    void aGroupMayWaitLongerWhileOthersMakeProgress() {
+        for (int step = 0; step < MAX_STALLED_CHECKS + 20; step++) {
+            assertThat(detector.check(busy(200, step))).isEmpty();
         }
 
-        assertThat(watch.look(busy(200, PATIENCE + 20))).isPresent();
+        assertThat(detector.check(busy(200, MAX_STALLED_CHECKS + 20))).isPresent();
     }
 
-    /** When its turn comes, few others wait, but it began among many. */
+    /** Few groups still wait when the last one is served, but it began to wait among many. */
     @Test
     void theLastGroupMayWaitUntilAllOthersWereServed() {
         int groups = 200;
         for (int served = 0; served < groups; served += 10) {
             int done = served;
-            assertThat(watch.look(IntStream.range(0, groups)
+            assertThat(detector.check(IntStream.range(0, groups)
                             .mapToObj(i -> group(new UUID(18, i), 9, i < done ? 9 : 8, 8, 8))
                             .toList()))
                     .isEmpty();
@@ -79,12 +80,12 @@ class StallDetectorTest {
     }
 
     @Test
-    void whenNoGroupMakesProgressNoneIsWaitingForItsTurn() {
-        for (int i = 0; i < PATIENCE; i++) {
-            assertThat(watch.look(busy(200, 0))).isEmpty();
+    void theLimitIsNotRaisedIfNoGroupMakesProgress() {
+        for (int i = 0; i < MAX_STALLED_CHECKS; i++) {
+            assertThat(detector.check(busy(200, 0))).isEmpty();
         }
 
-        assertThat(watch.look(busy(200, 0))).isPresent();
+        assertThat(detector.check(busy(200, 0))).isPresent();
     }
 
     /** All have an entry to write, and only the first one writes. */
@@ -96,19 +97,19 @@ class StallDetectorTest {
 
     @Test
     void aReplicaThatIsBeingReplacedNeedNotApply() {
-        assertThat(looks(100, new GroupProgress(GROUP, false, true, 9, 9, 9, 7)))
+        assertThat(checks(100, new GroupProgress(GROUP, false, true, 9, 9, 9, 7)))
                 .isEmpty();
     }
 
     @Test
     void aClosedGroupRaisesAnAlarmUnlessItIsBeingRemoved() {
         var closed = new GroupProgress(GROUP, true, false, -1, -1, -1, -1);
-        assertThat(looks(1, closed)).isEmpty();
-        assertThat(watch.look(List.of())).isEmpty();
+        assertThat(checks(1, closed)).isEmpty();
+        assertThat(detector.check(List.of())).isEmpty();
 
-        assertThat(looks(1, closed)).isEmpty();
-        assertThat(looks(1, closed))
-                .hasValueSatisfying(complaint -> assertThat(complaint.reason()).contains("closed"));
+        assertThat(checks(1, closed)).isEmpty();
+        assertThat(checks(1, closed))
+                .hasValueSatisfying(stall -> assertThat(stall.reason()).contains("closed"));
     }
 
     private static GroupProgress group(UUID id, long last, long flushed, long committed, long applied) {
@@ -116,11 +117,11 @@ class StallDetectorTest {
     }
 
     /** The result of the last of {@code count} checks. */
-    private Optional<StallDetector.Complaint> looks(int count, GroupProgress vitals) {
-        Optional<StallDetector.Complaint> complaint = Optional.empty();
+    private Optional<StallDetector.Stall> checks(int count, GroupProgress progress) {
+        Optional<StallDetector.Stall> stall = Optional.empty();
         for (int i = 0; i < count; i++) {
-            complaint = watch.look(List.of(vitals));
+            stall = detector.check(List.of(progress));
         }
-        return complaint;
+        return stall;
     }
 }

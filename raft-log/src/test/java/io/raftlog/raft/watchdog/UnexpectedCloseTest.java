@@ -20,7 +20,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When a Raft host halts its process after a group has closed, and when not. */
+/** Which closes of a group make a Raft host halt its process. */
 class UnexpectedCloseTest {
     private static final UUID GROUP = new UUID(17, 42);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -73,7 +73,7 @@ class UnexpectedCloseTest {
             assertThat(propose(host, alone)).succeedsWithin(DEADLINE);
             var groups = new GroupProgressReader(host.raftServer(), group -> false);
 
-            try (Watchdog watchdog = new Watchdog(groups::vitals, this::halt, 1)) {
+            try (Watchdog watchdog = new Watchdog(groups::read, this::halt, 1)) {
                 synchronized (host.raftServer().getDivision(RaftGroupId.valueOf(GROUP))) {
                     watchdog.start();
                     await().untilAsserted(() -> assertThat(halts)

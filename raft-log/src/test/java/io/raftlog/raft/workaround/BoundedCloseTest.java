@@ -11,15 +11,15 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
 class BoundedCloseTest {
-    private static final BoundedClose PATIENT = new BoundedClose(Duration.ofMinutes(1));
-    private static final BoundedClose IMPATIENT = new BoundedClose(Duration.ofMillis(1));
+    private static final BoundedClose LONG_TIMEOUT = new BoundedClose(Duration.ofMinutes(1));
+    private static final BoundedClose SHORT_TIMEOUT = new BoundedClose(Duration.ofMillis(1));
 
     private final CountDownLatch never = new CountDownLatch(1);
 
     @Test
     void aCloseThatNeverEndsIsAbandoned() throws IOException {
         try {
-            assertThat(IMPATIENT.of("a group", this::hang)).isEmpty();
+            assertThat(SHORT_TIMEOUT.of("a group", this::hang)).isEmpty();
         } finally {
             never.countDown();
         }
@@ -27,14 +27,14 @@ class BoundedCloseTest {
 
     @Test
     void aCloseThatEndsInTimeGivesItsResult() throws IOException {
-        assertThat(PATIENT.of("a group", () -> "closed")).contains("closed");
+        assertThat(LONG_TIMEOUT.of("a group", () -> "closed")).contains("closed");
     }
 
     @Test
     void aFailedCloseNamesWhatWasClosed() {
         IOException disk = new IOException("the disk is gone");
 
-        assertThatThrownBy(() -> PATIENT.of("group 17", () -> {
+        assertThatThrownBy(() -> LONG_TIMEOUT.of("group 17", () -> {
                     throw disk;
                 }))
                 .isInstanceOf(IOException.class)
@@ -46,7 +46,7 @@ class BoundedCloseTest {
     void anInterruptedThreadStopsWaitingAndStaysInterrupted() throws IOException {
         Thread.currentThread().interrupt();
         try {
-            assertThat(PATIENT.of("a group", this::hang)).isEmpty();
+            assertThat(LONG_TIMEOUT.of("a group", this::hang)).isEmpty();
             assertThat(Thread.currentThread().isInterrupted()).isTrue();
         } finally {
             Thread.interrupted();

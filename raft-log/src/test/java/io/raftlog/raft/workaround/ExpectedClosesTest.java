@@ -22,7 +22,7 @@ class ExpectedClosesTest {
     @Test
     void afterAGroupIsReopenedItsClosingIsUnexpected() {
         closes.expect(GROUP);
-        closes.expectNoLonger(GROUP);
+        closes.cancelExpectation(GROUP);
 
         assertThat(closes.expects(GROUP)).isFalse();
     }
@@ -30,7 +30,7 @@ class ExpectedClosesTest {
     @Test
     void whenTheServerClosesAllGroupsMayClose() {
         closes.expectAll();
-        closes.expectNoLonger(GROUP);
+        closes.cancelExpectation(GROUP);
 
         assertThat(closes.expects(GROUP)).isTrue();
         assertThat(closes.expects(OTHER)).isTrue();

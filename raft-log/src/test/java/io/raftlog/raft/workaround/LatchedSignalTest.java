@@ -11,23 +11,23 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class LatchedSignalTest {
-    private static final long FOR_EVER = TimeUnit.DAYS.toNanos(1);
+    private static final long LONG_TIMEOUT_NANOS = TimeUnit.DAYS.toNanos(1);
 
     private final LatchedSignal signal = new LatchedSignal();
 
     @Test
     void aSignalBeforeTheWaitEndsIt() throws InterruptedException {
-        signal.give();
+        signal.signal();
 
-        assertThat(signal.await(FOR_EVER)).isTrue();
+        assertThat(signal.await(LONG_TIMEOUT_NANOS)).isTrue();
     }
 
     @Test
     void manySignalsEndOneWait() throws InterruptedException {
-        signal.give();
-        signal.give();
+        signal.signal();
+        signal.signal();
 
-        assertThat(signal.await(FOR_EVER)).isTrue();
+        assertThat(signal.await(LONG_TIMEOUT_NANOS)).isTrue();
         assertThat(signal.await(1)).isFalse();
     }
 
@@ -36,7 +36,7 @@ class LatchedSignalTest {
         CompletableFuture<Boolean> woken = new CompletableFuture<>();
         startWaiter(woken);
 
-        signal.give();
+        signal.signal();
 
         assertThat(woken).succeedsWithin(60, TimeUnit.SECONDS).isEqualTo(true);
     }
@@ -54,7 +54,7 @@ class LatchedSignalTest {
     private Thread startWaiter(CompletableFuture<Boolean> woken) {
         Thread waiter = new Thread(() -> {
             try {
-                woken.complete(signal.await(FOR_EVER));
+                woken.complete(signal.await(LONG_TIMEOUT_NANOS));
             } catch (InterruptedException e) {
                 woken.completeExceptionally(e);
             }

@@ -60,7 +60,7 @@ class RatisErrorsTest {
         membersNotWritten(new UUID(17, 41));
         assertThat(halts).hasSize(1);
 
-        closes.expectNoLonger(new UUID(17, 42));
+        closes.cancelExpectation(new UUID(17, 42));
         membersNotWritten(new UUID(17, 42));
         assertThat(halts).hasSize(2);
     }

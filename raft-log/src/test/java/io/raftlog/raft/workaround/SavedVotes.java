@@ -25,12 +25,12 @@ public final class SavedVotes {
     public static List<String> differences(Path group) {
         VoteFiles files = files(group);
         try {
-            SavedVote copied = ((VoteBackupContent.Of) VoteBackup.read(new LocalDisk(), group)).copied();
+            SavedVote saved = ((VoteBackupContent.Of) VoteBackup.read(new LocalDisk(), group)).saved();
             var differences = new ArrayList<String>();
-            if (!copied.vote().equals(files.vote())) {
-                differences.add(copied.vote() + " instead of " + files.vote());
+            if (!saved.vote().equals(files.vote())) {
+                differences.add(saved.vote() + " instead of " + files.vote());
             }
-            if (!members(copied.members()).equals(members(files.members()))) {
+            if (!members(saved.members()).equals(members(files.members()))) {
                 differences.add("other members");
             }
             return differences;

@@ -8,7 +8,7 @@ import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.log.disk.NewerFormatException;
 import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.log.disk.SmallFile;
-import io.raftlog.raft.gate.LogTruncationStep;
+import io.raftlog.raft.gate.RepairStep;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -32,36 +32,36 @@ class VoteBackupTest {
     Path group;
 
     @Test
-    void itFollowsWhatStandsInTheFiles() throws IOException {
-        VoteBackup copy = VoteBackup.open(DISK, group);
-        assertThat(copied()).isEqualTo(SavedVote.NOTHING);
+    void theBackupFollowsTheOriginalFiles() throws IOException {
+        VoteBackup backup = VoteBackup.open(DISK, group);
+        assertThat(saved()).isEqualTo(SavedVote.NOTHING);
 
         vote(3, "n1");
-        copy.settle();
-        assertThat(copied()).isEqualTo(new SavedVote(new Vote(3, "n1"), Optional.empty(), false));
+        backup.settle();
+        assertThat(saved()).isEqualTo(new SavedVote(new Vote(3, "n1"), Optional.empty(), false));
 
         Files.write(VoteFiles.members(current()), entry(7, members(3)).toByteArray());
-        copy.settle();
-        assertThat(copied())
+        backup.settle();
+        assertThat(saved())
                 .isEqualTo(new SavedVote(
                         new Vote(3, "n1"), Optional.of(entry(7, members(3)).toByteString()), false));
-        assertThat(copy.names(members(3))).isTrue();
-        assertThat(copy.names(members(4))).isFalse();
+        assertThat(backup.hasMembers(members(3))).isTrue();
+        assertThat(backup.hasMembers(members(4))).isFalse();
 
         vote(4, "");
         VoteBackup.open(DISK, group);
-        assertThat(copied().vote()).isEqualTo(new Vote(4, ""));
+        assertThat(saved().vote()).isEqualTo(new Vote(4, ""));
     }
 
     @Test
     void itNeverGrowsAndIsWrittenOnlyWhenSomethingChanged() throws IOException {
-        VoteBackup copy = VoteBackup.open(DISK, group);
+        VoteBackup backup = VoteBackup.open(DISK, group);
         Path file = group.resolve(VoteBackup.FILE);
         for (int term = 1; term < 9; term++) {
             vote(term, "n" + term);
-            copy.settle();
+            backup.settle();
             byte[] bytes = Files.readAllBytes(file);
-            copy.settle();
+            backup.settle();
 
             assertThat(bytes).hasSize(2 * VoteBackup.SLOT_BYTES).isEqualTo(Files.readAllBytes(file));
         }
@@ -70,41 +70,41 @@ class VoteBackupTest {
     @Test
     void anEmptyVoteFileIsNotBackedUp() throws IOException {
         vote(3, "n1");
-        VoteBackup copy = VoteBackup.open(DISK, group);
+        VoteBackup backup = VoteBackup.open(DISK, group);
         Files.write(VoteFiles.vote(current()), new byte[0]);
 
-        assertThatThrownBy(copy::settle).isInstanceOf(IOException.class).hasMessageContaining("raft-meta is damaged");
+        assertThatThrownBy(backup::settle).isInstanceOf(IOException.class).hasMessageContaining("raft-meta is damaged");
         Files.delete(VoteFiles.vote(current()));
-        assertThatThrownBy(copy::settle)
+        assertThatThrownBy(backup::settle)
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("but its backup has term 3");
         vote(2, "n1");
-        assertThatThrownBy(copy::settle)
+        assertThatThrownBy(backup::settle)
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("but its backup has term 3");
-        assertThat(copied().vote()).isEqualTo(new Vote(3, "n1"));
+        assertThat(saved().vote()).isEqualTo(new Vote(3, "n1"));
     }
 
     @Test
     void onlyTheFirstVoteInATermIsConfirmed() throws IOException {
-        VoteBackup copy = VoteBackup.open(DISK, group);
+        VoteBackup backup = VoteBackup.open(DISK, group);
         vote(3, "n1");
-        assertThat(copy.confirms(3, "n1")).isTrue();
+        assertThat(backup.confirms(3, "n1")).isTrue();
         for (String second : List.of("n2", "")) {
             vote(3, second);
 
-            assertThat(copy.confirms(3, "n2")).as("%s", second).isFalse();
-            assertThat(copy.confirms(3, "n1")).as("%s", second).isTrue();
-            assertThat(copied().vote()).isEqualTo(new Vote(3, "n1"));
+            assertThat(backup.confirms(3, "n2")).as("%s", second).isFalse();
+            assertThat(backup.confirms(3, "n1")).as("%s", second).isTrue();
+            assertThat(saved().vote()).isEqualTo(new Vote(3, "n1"));
         }
         vote(4, "n2");
-        assertThat(copy.confirms(3, "n1")).isFalse();
-        assertThat(copy.confirms(4, "n2")).isTrue();
+        assertThat(backup.confirms(3, "n1")).isFalse();
+        assertThat(backup.confirms(4, "n2")).isTrue();
         assertThat(VoteBackup.open(DISK, group).confirms(4, "n2")).isTrue();
 
         vote(3, "n1");
-        assertThat(copy.confirms(3, "n1")).isFalse();
-        assertThatThrownBy(() -> copy.confirms(4, "n2")).isInstanceOf(IOException.class);
+        assertThat(backup.confirms(3, "n1")).isFalse();
+        assertThatThrownBy(() -> backup.confirms(4, "n2")).isInstanceOf(IOException.class);
     }
 
     @Test
@@ -114,7 +114,7 @@ class VoteBackupTest {
 
         VoteBackup.open(DISK, group);
 
-        assertThat(copied()).isEqualTo(new SavedVote(new Vote(3, "n1"), Optional.empty(), true));
+        assertThat(saved()).isEqualTo(new SavedVote(new Vote(3, "n1"), Optional.empty(), true));
     }
 
     @Test
@@ -128,7 +128,7 @@ class VoteBackupTest {
             VoteBackup.open(DISK, group);
 
             assertThat(VoteBackup.read(DISK, group))
-                    .isEqualTo(whole(new SavedVote(new Vote(3, "n1"), Optional.empty(), false)));
+                    .isEqualTo(intact(new SavedVote(new Vote(3, "n1"), Optional.empty(), false)));
         }
     }
 
@@ -152,27 +152,27 @@ class VoteBackupTest {
         var disk = new SimulatedDisk();
         disk.createDirectories(group);
         var random = new Random(17);
-        VoteBackup copy = VoteBackup.at(disk, group);
-        copy.keep(SavedVote.NOTHING);
+        VoteBackup backup = VoteBackup.at(disk, group);
+        backup.save(SavedVote.NOTHING);
         var explored = new ArrayList<SavedVote>();
         for (int term = 1; term <= 5; term++) {
             SavedVote before = new SavedVote(new Vote(term - 1, term == 1 ? "" : "n1"), Optional.empty(), false);
             SavedVote next = new SavedVote(new Vote(term, "n1"), Optional.empty(), false);
             disk.beforeEachStep(operation -> {
                 for (SimulatedDisk state : CrashStates.of(disk).atMost(STATES, random)) {
-                    SavedVote left = ((VoteBackupContent.Of) VoteBackup.read(state, group)).copied();
+                    SavedVote left = ((VoteBackupContent.Of) VoteBackup.read(state, group)).saved();
                     assertThat(left).as("before %s", operation).isIn(before, next);
                     explored.add(left);
 
-                    VoteBackup.at(state, group).keep(next);
-                    assertThat(VoteBackup.read(state, group)).isEqualTo(whole(next));
+                    VoteBackup.at(state, group).save(next);
+                    assertThat(VoteBackup.read(state, group)).isEqualTo(intact(next));
                 }
             });
-            copy.keep(next);
+            backup.save(next);
             disk.beforeEachStep(operation -> {});
 
             for (SimulatedDisk state : CrashStates.of(disk).atMost(STATES, random)) {
-                assertThat(VoteBackup.read(state, group)).isEqualTo(whole(next));
+                assertThat(VoteBackup.read(state, group)).isEqualTo(intact(next));
             }
         }
         assertThat(explored).hasSizeGreaterThan(25);
@@ -186,16 +186,16 @@ class VoteBackupTest {
         disk.create(file).close();
         disk.syncDirectory(current());
         ByteString content = new Vote(3, "n1").raftMeta();
-        var step = new LogTruncationStep.Replace(file, content);
+        var step = new RepairStep.Replace(file, content);
         disk.beforeEachStep(operation -> {
             for (SimulatedDisk state : CrashStates.of(disk).atMost(STATES, new Random(17))) {
                 assertThat(state.files().get(file)).as("before %s", operation).isIn(new byte[0], content.toByteArray());
-                step.carryOut(state);
+                step.apply(state);
                 assertThat(state.files().get(file)).isEqualTo(content.toByteArray());
             }
         });
 
-        step.carryOut(disk);
+        step.apply(disk);
 
         disk.beforeEachStep(operation -> {});
         for (SimulatedDisk state : CrashStates.of(disk).atMost(STATES, new Random(17))) {
@@ -203,16 +203,16 @@ class VoteBackupTest {
         }
     }
 
-    private static VoteBackupContent whole(SavedVote copied) {
-        return new VoteBackupContent.Of(copied, Optional.empty());
+    private static VoteBackupContent intact(SavedVote saved) {
+        return new VoteBackupContent.Of(saved, Optional.empty());
     }
 
     private Path current() {
         return group.resolve("current");
     }
 
-    private SavedVote copied() throws IOException {
-        return ((VoteBackupContent.Of) VoteBackup.read(DISK, group)).copied();
+    private SavedVote saved() throws IOException {
+        return ((VoteBackupContent.Of) VoteBackup.read(DISK, group)).saved();
     }
 
     private void vote(long term, String votedFor) throws IOException {

@@ -7,7 +7,7 @@ public final class TransportBugs {
     private TransportBugs() {}
 
     /** Believes that Ratis votes once in a term. */
-    public static boolean anyVoteMayLeave(PeerCalls calls, RequestVoteRequestProto request) {
+    public static boolean anyVoteMayBeSent(PeerCalls calls, RequestVoteRequestProto request) {
         return true;
     }
 }

@@ -12,17 +12,17 @@ import java.util.Map;
  * Checks producer expiration in a simulation. No producer expires too soon. And since no request is in flight for
  * longer than the expiration allows, no retry of an expired producer is appended a second time.
  */
-final class DeclaredSilence {
+final class ExpirationChecker {
     /** Longest time, in steps, that a request may be in flight. */
-    private static final long LONGEST_WAY = 100;
+    private static final long MAX_DELAY = 100;
 
     private final long steps;
     /** For each producer, when its latest acknowledged batch was sent. */
-    private final Map<Long, Long> heard = new HashMap<>();
+    private final Map<Long, Long> lastAcknowledged = new HashMap<>();
 
-    /** @param longestTried number of steps during which a batch may be sent again */
-    DeclaredSilence(long longestTried) {
-        steps = longestTried + LONGEST_WAY;
+    /** @param retrySteps number of steps during which a batch may be sent again */
+    ExpirationChecker(long retrySteps) {
+        steps = retrySteps + MAX_DELAY;
     }
 
     long steps() {
@@ -33,18 +33,18 @@ final class DeclaredSilence {
         return Duration.ofNanos(steps);
     }
 
-    boolean isLostOnItsWay(long sentAt, long now) {
-        return now - sentAt > LONGEST_WAY;
+    boolean isLostInTransit(long sentAt, long now) {
+        return now - sentAt > MAX_DELAY;
     }
 
     void acknowledged(ByteBuffer batch, long sentAt) {
-        heard.merge(RecordBatch.of(batch).producerId(), sentAt, Math::max);
+        lastAcknowledged.merge(RecordBatch.of(batch).producerId(), sentAt, Math::max);
     }
 
-    /** An up-to-date leader has answered that it does not know the producer. */
+    /** Called when an up-to-date leader has rejected the producer as unknown. */
     void unknown(ByteBuffer batch, long now) {
         long producer = RecordBatch.of(batch).producerId();
-        Long sentAt = heard.get(producer);
+        Long sentAt = lastAcknowledged.get(producer);
         assertThat(sentAt == null || now - sentAt >= steps)
                 .as("producer %d, sent at %s and acknowledged, is unknown at %d", producer, sentAt, now)
                 .isTrue();

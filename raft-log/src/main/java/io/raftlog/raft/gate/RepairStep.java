@@ -9,13 +9,13 @@ import java.util.Objects;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** One repair of a Raft log's files. Idempotent. */
-public sealed interface LogTruncationStep {
-    void carryOut(Disk disk) throws IOException;
+public sealed interface RepairStep {
+    void apply(Disk disk) throws IOException;
 
     /** Cuts off the bytes from {@code size} on. */
-    record Truncate(Path file, long size) implements LogTruncationStep {
+    record Truncate(Path file, long size) implements RepairStep {
         @Override
-        public void carryOut(Disk disk) throws IOException {
+        public void apply(Disk disk) throws IOException {
             try (DiskFile open = disk.open(file)) {
                 open.truncate(size);
                 open.force();
@@ -23,24 +23,24 @@ public sealed interface LogTruncationStep {
         }
     }
 
-    record Delete(Path file) implements LogTruncationStep {
+    record Delete(Path file) implements RepairStep {
         @Override
-        public void carryOut(Disk disk) throws IOException {
+        public void apply(Disk disk) throws IOException {
             disk.delete(file);
         }
     }
 
-    record Rename(Path from, Path to) implements LogTruncationStep {
+    record Rename(Path from, Path to) implements RepairStep {
         @Override
-        public void carryOut(Disk disk) throws IOException {
+        public void apply(Disk disk) throws IOException {
             disk.rename(from, to);
         }
     }
 
     /** Replaces a file, durably: after a crash it has its old content or {@code content}. */
-    record Replace(Path file, ByteString content) implements LogTruncationStep {
+    record Replace(Path file, ByteString content) implements RepairStep {
         @Override
-        public void carryOut(Disk disk) throws IOException {
+        public void apply(Disk disk) throws IOException {
             Path directory = Objects.requireNonNull(file.getParent());
             // The name that Ratis uses for its own temporary file, which it overwrites.
             Path temporary = file.resolveSibling(file.getFileName() + ".tmp");

@@ -7,20 +7,20 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
 /**
- * A node's answer to a command that another node forwarded to it. The first byte is the kind, the rest depends on it.
+ * A node's response to a command that another node forwarded to it. The first byte is the kind; the rest depends on it.
  */
-sealed interface ProposalAnswer {
+sealed interface ProposalResponse {
     /** Committed and applied; {@code reply} is the state machine's. */
-    record Applied(ByteBuffer reply) implements ProposalAnswer {}
+    record Applied(ByteBuffer reply) implements ProposalResponse {}
 
-    /** It never entered the Raft log. */
-    record Rejected() implements ProposalAnswer {}
+    /** The command never entered the Raft log. */
+    record Rejected() implements ProposalResponse {}
 
     /**
-     * @param leaderId the node to ask instead; 0 if unknown
+     * @param leaderId the node to try instead; 0 if unknown
      * @param leaderAddress its address; empty if unknown
      */
-    record NotLeader(int leaderId, String leaderAddress) implements ProposalAnswer {}
+    record NotLeader(int leaderId, String leaderAddress) implements ProposalResponse {}
 
     default ByteString encode() {
         if (this instanceof Applied applied) {
@@ -38,21 +38,21 @@ sealed interface ProposalAnswer {
     }
 
     /** Throws {@link IllegalArgumentException} on invalid bytes. */
-    static ProposalAnswer decode(ByteString encoded) {
+    static ProposalResponse decode(ByteString encoded) {
         ByteBuffer bytes = encoded.asReadOnlyByteBuffer();
-        int which = bytes.hasRemaining() ? bytes.get() : -1;
-        return switch (which) {
+        int kind = bytes.hasRemaining() ? bytes.get() : -1;
+        return switch (kind) {
             case 0 -> new Applied(bytes.slice());
             case 1 -> new Rejected();
             case 2 -> notLeader(bytes);
-            default -> throw new IllegalArgumentException("no answer to a proposal begins with " + which);
+            default -> throw new IllegalArgumentException("a proposal response has the unknown kind " + kind);
         };
     }
 
     private static NotLeader notLeader(ByteBuffer bytes) {
         if (bytes.remaining() < Integer.BYTES) {
             throw new IllegalArgumentException(
-                    "an answer to a proposal names a leader in " + bytes.remaining() + " bytes");
+                    "a proposal response has a leader hint of only " + bytes.remaining() + " bytes");
         }
         int leaderId = bytes.getInt();
         String address = StandardCharsets.UTF_8.decode(bytes).toString();
