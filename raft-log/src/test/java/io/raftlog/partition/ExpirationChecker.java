@@ -13,7 +13,7 @@ import java.util.Map;
  * longer than the expiration allows, no retry of an expired producer is appended a second time.
  */
 final class ExpirationChecker {
-    /** Longest time, in steps, that a request may be in flight. */
+    /** Maximum time, in steps, that a request may be in flight. */
     private static final long MAX_DELAY = 100;
 
     private final long steps;

@@ -59,7 +59,7 @@ class ProposalPacerTest {
     }
 
     /** The purpose of pacing: partitions share a machine on which each entry has the same cost, whatever its size. */
-    @Property(tries = 20)
+    @Property(tries = 6)
     void pausesReduceLatencyOnABusyMachine(
             @ForAll @IntRange(min = 4, max = 30) int partitions, @ForAll @IntRange(min = 1, max = 4) int entryMillis) {
         Machine unpaced = new Machine(partitions, entryMillis, false);

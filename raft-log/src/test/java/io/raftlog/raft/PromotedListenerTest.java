@@ -8,6 +8,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import io.raftlog.raft.host.RaftHost;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
+@Slow("delays a membership change on four Raft servers")
 class PromotedListenerTest {
     private static final UUID GROUP = new UUID(17, 45);
     private static final Duration DEADLINE = Duration.ofSeconds(20);

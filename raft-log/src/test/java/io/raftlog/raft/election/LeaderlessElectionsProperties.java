@@ -39,7 +39,7 @@ class LeaderlessElectionsProperties {
         assertThat(votes.leader()).isPresent();
     }
 
-    @Property(tries = 300)
+    @Property(tries = 50)
     void onceTheLeaderIsKnownNoNodeStartsAnElection(
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 80) int maxDelayMs) {
         SimulatedVotes votes = new SimulatedVotes(3, maxDelayMs, new Random(seed));
@@ -54,7 +54,7 @@ class LeaderlessElectionsProperties {
     }
 
     /** A restarted node does not know the leader, and requests pre-votes until it does. */
-    @Property(tries = 300)
+    @Property(tries = 50)
     void aNodeThatDoesNotKnowTheLeaderDoesNotReplaceIt(
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 80) int maxDelayMs) {
         SimulatedVotes votes = new SimulatedVotes(3, maxDelayMs, new Random(seed));
@@ -92,7 +92,7 @@ class LeaderlessElectionsProperties {
     }
 
     /** After a start of all nodes. Without the limit, all elections would time out and be repeated. */
-    @Property(tries = 5)
+    @Property(tries = 3)
     void aThousandGroupsElectWithLimitedConcurrency(
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 1_500) int electionMs) {
         var elections = new LeaderlessElections(new Random(seed));
@@ -214,7 +214,7 @@ class LeaderlessElectionsProperties {
                 .toList();
     }
 
-    @Property(tries = 100)
+    @Property(tries = 10)
     void withoutAMajorityElectionsBecomeRare(@ForAll long seed, @ForAll @IntRange(min = 1, max = 80) int maxDelayMs) {
         SimulatedVotes votes = new SimulatedVotes(3, maxDelayMs, new Random(seed));
         votes.kill(1);

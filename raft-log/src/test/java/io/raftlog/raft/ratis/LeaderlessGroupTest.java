@@ -10,6 +10,7 @@ import io.raftlog.raft.RaftGroupStatus;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicaPosition;
 import io.raftlog.raft.host.RaftHost;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Three Raft servers with an election timeout of ten minutes: after the first election only {@code LeaderlessElections}
  * can start another in time.
  */
+@Slow("waits for failed elections to be retried")
 class LeaderlessGroupTest {
     private static final UUID GROUP = new UUID(5, 9);
     private static final Duration DEADLINE = Duration.ofSeconds(60);
