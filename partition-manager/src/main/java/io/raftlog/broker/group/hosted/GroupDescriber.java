@@ -74,7 +74,10 @@ final class GroupDescriber {
     }
 
     void onHeartbeat(MemberKey member, GroupHeartbeatRequest request) {
-        heartbeats.put(member, new LastHeartbeat(time.hiResClockMs(), request));
+        // The subscription and the owned partitions can be large, and the library has both.
+        GroupHeartbeatRequest retained =
+                request.toBuilder().clearSubscription().clearOwned().build();
+        heartbeats.put(member, new LastHeartbeat(time.hiResClockMs(), retained));
     }
 
     void onMemberRemoved(MemberKey member) {

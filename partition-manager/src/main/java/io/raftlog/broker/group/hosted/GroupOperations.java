@@ -276,7 +276,10 @@ final class GroupOperations {
         return new CoordinatorResult<>(result.records(), Map.of());
     }
 
-    /** @param topicIds by name. The library stores no id here, so the offset would also apply to a later topic of that name */
+    /**
+     * @param topicIds by name. The library stores no topic id here, so the offset would also apply to a later topic of that
+     *     name
+     */
     CoordinatorResult<TxnOffsetCommitResponseData, CoordinatorRecord> commitInTransaction(
             AuthorizableRequestContext context, TxnOffsetCommitRequestData request, Map<String, UUID> topicIds) {
         capacity.requireRoomForGroup(request.groupId());

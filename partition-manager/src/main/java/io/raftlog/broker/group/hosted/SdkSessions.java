@@ -25,7 +25,7 @@ final class SdkSessions {
 
     private final TimelineHashSet<MemberKey> members;
     private final GroupOverrides overrides;
-    /** The member whose heartbeat is being handled. The library starts a new member's timer before the record is replayed. */
+    /** The sender of the current heartbeat. The library starts a new member's timer before its record is replayed. */
     private @Nullable MemberKey current;
 
     SdkSessions(SnapshotRegistry registry, GroupOverrides overrides) {
