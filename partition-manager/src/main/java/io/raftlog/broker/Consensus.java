@@ -14,7 +14,7 @@ import io.raftlog.broker.cluster.placement.MetadataVoterStatus;
 import io.raftlog.broker.cluster.placement.QuarantinedReplicas;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
-import io.raftlog.broker.listener.grpc.GrpcPeers;
+import io.raftlog.broker.listener.peer.GrpcPeers;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.format.Format;
 import io.raftlog.log.disk.LocalDisk;

@@ -1,17 +1,18 @@
 package io.raftlog.broker;
 
-import io.raftlog.broker.api.GroupHandlers;
+import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.config.ConfigKeys;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.halt.HaltNote;
+import io.raftlog.broker.listener.grpc.ClientServices;
 import io.raftlog.broker.listener.grpc.GrpcFront;
-import io.raftlog.broker.listener.grpc.PeerService;
-import io.raftlog.broker.listener.grpc.SeedService;
 import io.raftlog.broker.listener.http.HttpFront;
 import io.raftlog.broker.listener.kafka.KafkaBackend;
 import io.raftlog.broker.listener.kafka.KafkaFront;
+import io.raftlog.broker.listener.peer.PeerService;
+import io.raftlog.broker.listener.peer.SeedService;
 import io.raftlog.broker.runtime.NodeThreads;
 import io.raftlog.broker.storage.OpenFileLimit;
 import io.raftlog.format.NewerCommandException;
@@ -65,18 +66,18 @@ final class Listeners {
     }
 
     static GrpcFront clients(
-            NodeConfig config,
-            Handlers handlers,
-            GroupHandlers groups,
-            NodeThreads threads,
-            PeerService peers,
-            SeedService seeds)
+            NodeConfig config, Api api, Handlers handlers, NodeThreads threads, PeerService peers, SeedService seeds)
             throws NodeStartException {
         NodeAddress listen = config.addresses().listen();
         requireKnownHost(listen, ConfigKeys.LISTEN);
         try {
             return GrpcFront.start(
-                    listen, handlers, groups, IN_FLIGHT_BYTES_PER_STREAM, threads.requests(), peers, seeds);
+                    listen,
+                    config.clusterId(),
+                    new ClientServices(api, handlers, IN_FLIGHT_BYTES_PER_STREAM),
+                    peers,
+                    seeds,
+                    threads.requests());
         } catch (IOException | RuntimeException e) {
             throw refusal("the client port", listen, ConfigKeys.LISTEN, e);
         }
@@ -85,7 +86,7 @@ final class Listeners {
     static KafkaFront kafka(NodeAddress listen, InstantSource clock, KafkaBackend backend) throws NodeStartException {
         requireKnownHost(listen, ConfigKeys.KAFKA_LISTEN);
         try {
-            return KafkaFront.start(listen, clock, backend);
+            return KafkaFront.start(listen, clock, OpenFileLimit.now().most(), backend);
         } catch (IOException | RuntimeException e) {
             throw refusal("the port for Kafka clients", listen, ConfigKeys.KAFKA_LISTEN, e);
         }

@@ -1,6 +1,5 @@
 package io.raftlog.broker;
 
-import io.raftlog.broker.api.GroupHandlers;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.api.ServingGate;
 import io.raftlog.broker.config.NodeConfig;
@@ -40,9 +39,9 @@ record Monitoring(HttpFront front, NodeMetrics metrics) {
                 new Monitoring(front, resources.add(new NodeMetrics(config.clusterId(), config.nodeId(), images))));
     }
 
-    void serve(ServingGate gate, NodeReadiness readiness, Handlers handlers, GroupHandlers groups, Storage storage) {
+    void serve(ServingGate gate, NodeReadiness readiness, Handlers handlers, Storage storage) {
         front.serve(READY, () -> now(ready(gate, readiness)));
-        front.serve("/metrics", new MetricsPage(metrics, handlers, groups.groups(), storage.space())::answer);
+        front.serve("/metrics", new MetricsPage(metrics, handlers, gate, storage.space())::answer);
     }
 
     void serveCluster(Supplier<CompletableFuture<Node.ClusterHealth>> check) {

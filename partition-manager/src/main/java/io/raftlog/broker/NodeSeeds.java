@@ -1,7 +1,7 @@
 package io.raftlog.broker;
 
-import io.raftlog.broker.listener.grpc.GrpcSeedSource;
-import io.raftlog.broker.listener.grpc.SeedService;
+import io.raftlog.broker.listener.peer.GrpcSeedSource;
+import io.raftlog.broker.listener.peer.SeedService;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.log.Throttle;
 import io.raftlog.metadata.LatestMetadata;

@@ -1,43 +1,40 @@
 package io.raftlog.broker;
 
-import io.raftlog.broker.api.AlterTopicHandler;
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Authorizer;
 import io.raftlog.broker.api.BatchValidation;
 import io.raftlog.broker.api.ByteBudget;
-import io.raftlog.broker.api.ClusterLevelHandler;
 import io.raftlog.broker.api.CompactionHandler;
-import io.raftlog.broker.api.CreateTopicHandler;
-import io.raftlog.broker.api.DeleteTopicHandler;
 import io.raftlog.broker.api.FetchHandler;
 import io.raftlog.broker.api.GroupHandler;
-import io.raftlog.broker.api.GroupHandlers;
 import io.raftlog.broker.api.Handlers;
-import io.raftlog.broker.api.InitProducerHandler;
+import io.raftlog.broker.api.LeaderHandler;
 import io.raftlog.broker.api.ListOffsetsHandler;
 import io.raftlog.broker.api.MembershipHandler;
 import io.raftlog.broker.api.MetadataHandler;
 import io.raftlog.broker.api.NodeStatusHandler;
 import io.raftlog.broker.api.PendingAppends;
 import io.raftlog.broker.api.ProduceHandler;
+import io.raftlog.broker.api.ReplicaHandler;
 import io.raftlog.broker.api.Routing;
 import io.raftlog.broker.api.ServingGate;
-import io.raftlog.broker.api.TopicDescriber;
+import io.raftlog.broker.api.TopicHandler;
 import io.raftlog.broker.api.TransactionHandler;
-import io.raftlog.broker.api.TrimHandler;
+import io.raftlog.broker.api.TransactionalProduce;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.MetadataGroup;
-import io.raftlog.broker.cluster.liveness.PartitionLeaders;
+import io.raftlog.broker.cluster.PartitionLeaders;
+import io.raftlog.broker.cluster.ProducerIds;
 import io.raftlog.broker.cluster.liveness.PeerLinks;
+import io.raftlog.broker.cluster.liveness.ReportedLeaders;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.group.hosted.HostedGroups;
 import io.raftlog.broker.group.hosted.KafkaGroups;
-import io.raftlog.broker.listener.grpc.GrpcLeaderQueries;
-import io.raftlog.broker.listener.grpc.PeerService;
 import io.raftlog.broker.listener.kafka.KafkaBackend;
 import io.raftlog.broker.listener.kafka.KafkaFront;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.listener.peer.GrpcLeaderQueries;
+import io.raftlog.broker.listener.peer.PeerService;
 import io.raftlog.broker.runtime.NodeThreads;
 import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.broker.storage.LocalPartitions;
@@ -57,7 +54,6 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.random.RandomGenerator;
@@ -86,57 +82,37 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
         NodeConfig config = node.config();
         ServingGate gate = new ServingGate(node.notices()::all);
         NodeReadiness readiness = new NodeReadiness();
+        NodeThreads threads = node.threads();
         MetadataAccess metadata = new MetadataAccess(
                 consensus.metadata(),
                 node.images(),
                 MetadataGroup.TIMEOUT,
                 node.threads().timer(),
                 node.threads().requests());
-        Routing routing = new Routing(config.nodeId(), storage.replicas(), metadata, consensus.liveness()::suspects);
+        var leaders = new PartitionLeaders(
+                config.nodeId(),
+                storage.replicas(),
+                consensus.liveness().leaders(),
+                consensus.liveness()::suspects,
+                threads.timer(),
+                threads.requests(),
+                System::nanoTime);
         TransactionCommands commands = startTransactionTasks(node, storage, consensus, coordinator);
-        var transactionGate = new TransactionGate(
-                node.images(), commands, node.threads().timer(), node.threads().requests(), node.clock());
-        Handlers handlers =
-                handlers(node, storage, consensus, logs, gate, readiness, metadata, routing, transactionGate);
-        GrpcLeaderQueries reads = node.resources()
-                .add(new GrpcLeaderQueries(
-                        config.nodeId(),
-                        node.images()::latest,
-                        config.addresses().routes(),
-                        handlers.listOffsets(),
-                        handlers.fetch(),
-                        node.threads().timer()));
-        var transactions = new TransactionCoordinator(
-                commands,
-                transactionGate,
-                node.images(),
-                config.transactions(),
-                () -> handlers.initProducer().handle().thenApply(Answer::orThrow),
-                node.clock());
-        var groups = new GroupHandlers(
+        var transactionGate =
+                new TransactionGate(node.images(), commands, threads.timer(), threads.requests(), node.clock());
+        var shared = new Shared(
                 new Api(Authorizer.ALLOW_ALL, gate, node.meter()),
-                new GroupHandler(
-                        config.nodeId(),
-                        coordinator,
-                        transactions,
-                        metadata,
-                        reads,
-                        config.timing().groups(),
-                        System::nanoTime),
-                new TransactionHandler(transactions, coordinator::epoch, metadata, InstantSource.system()));
+                readiness,
+                metadata,
+                leaders,
+                coordinator,
+                commands,
+                transactionGate);
+        Handlers handlers = handlers(node, storage, consensus, logs, shared);
         // Before the first heartbeat, which carries the address: port 0 is only known once it is bound.
         Optional<NodeAddress> kafkaAddress = config.kafka().isEmpty()
                 ? Optional.empty()
-                : Optional.of(startKafka(
-                        config.kafka().get(),
-                        node,
-                        storage,
-                        consensus,
-                        handlers,
-                        new KafkaGroups(coordinator, node.images()),
-                        groups,
-                        transactionGate,
-                        metadata));
+                : Optional.of(startKafka(config.kafka().get(), node, consensus, handlers, shared));
         long incarnation = incarnation();
         PeerService peers = node.resources()
                 .add(new PeerService(
@@ -155,9 +131,9 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
         NodeAddress bound = node.resources()
                 .add(Listeners.clients(
                         config,
+                        shared.api(),
                         handlers,
-                        groups,
-                        node.threads(),
+                        threads,
                         peers,
                         storage.seeds().of(storage.replicas(), config.limits().seedBytesPerSecond())))
                 .address();
@@ -168,112 +144,131 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 address,
                 bound,
                 config.addresses().raftAdvertised());
-        node.monitoring().ifPresent(monitoring -> monitoring.serve(gate, readiness, handlers, groups, storage));
+        node.monitoring().ifPresent(monitoring -> monitoring.serve(gate, readiness, handlers, storage));
         return new Serving(gate, readiness, address, kafkaAddress);
     }
 
-    private static Handlers handlers(
-            NodeContext node,
-            Storage storage,
-            Consensus consensus,
-            LogMaintenance logs,
-            ServingGate gate,
+    /** What both the handlers and the listeners are built from. */
+    private record Shared(
+            Api api,
             NodeReadiness readiness,
             MetadataAccess metadata,
-            Routing routing,
-            TransactionGate transactions) {
+            PartitionLeaders leaders,
+            HostedGroups coordinator,
+            TransactionCommands commands,
+            TransactionGate transactionGate) {}
+
+    private static Handlers handlers(
+            NodeContext node, Storage storage, Consensus consensus, LogMaintenance logs, Shared shared) {
         NodeConfig config = node.config();
         NodeConfig.Limits limits = config.limits();
         NodeThreads threads = node.threads();
         InstantSource clock = InstantSource.system();
-        TopicDescriber describer = new TopicDescriber(
-                storage.replicas(), consensus.liveness().leaders(), LogPolicies.nodeDefaults(config));
-        ByteBudget inFlight = new ByteBudget(limits.inFlightBytes());
-        return new Handlers(
-                new ProduceHandler(
-                        routing,
-                        inFlight,
-                        gate,
-                        storage.space()::refusal,
-                        new BatchValidation(threads.codecs(), limits.inFlightBytes() / 2),
-                        new PendingAppends(routing, inFlight, AWAIT_LEADER, threads.timer(), threads.requests()),
-                        transactions,
-                        node.clock(),
-                        node.meter()),
-                new FetchHandler(
-                        routing,
-                        new ByteBudget(limits.fetchMemoryBytes()),
-                        limits.fetchBytes(),
-                        gate,
-                        threads.timer(),
-                        threads.requests(),
-                        RandomGenerator.getDefault(),
-                        node.meter()),
-                new ListOffsetsHandler(routing, gate, CONFIRM_LEADERSHIP, threads.requests()),
-                new InitProducerHandler(config.nodeId(), metadata, gate),
-                new MetadataHandler(
-                        config.clusterId(), config.nodeId(), config.foundingNodes(), metadata, describer, gate),
-                new NodeStatusHandler(
-                        new NodeStatusHandler.Identity(
-                                config.nodeId(),
-                                config.clusterId(),
-                                version(),
-                                ProcessHandle.current().pid()),
-                        storage.replicas(),
-                        metadata,
-                        readiness::now,
-                        node.notices()::all,
-                        consensus.liveness()::peers,
-                        consensus.quarantined()::reasons,
-                        clock),
-                new CreateTopicHandler(
-                        new CreateTopicHandler.Defaults(
-                                config.topicDefaults().partitions(),
-                                config.topicDefaults().replicationFactor()),
-                        metadata,
-                        describer,
-                        gate,
-                        clock,
-                        UUID::randomUUID),
-                new AlterTopicHandler(metadata, describer, gate),
-                new DeleteTopicHandler(metadata, gate),
-                new TrimHandler(routing, gate),
-                new CompactionHandler(metadata, logs::maintainer, logs::compactSoon, gate, clock),
-                new MembershipHandler(metadata, gate),
-                new ClusterLevelHandler(consensus.levels(), metadata, gate),
-                consensus.quorum(),
+        MetadataAccess metadata = shared.metadata();
+        var routing = new Routing(config.nodeId(), storage.replicas(), metadata, shared.leaders());
+        var producerIds = new ProducerIds(config.nodeId(), metadata);
+        var inFlight = new ByteBudget(limits.inFlightBytes());
+        var produce = new ProduceHandler(
+                routing,
+                inFlight,
+                storage.space()::refusal,
+                new BatchValidation(threads.codecs(), limits.inFlightBytes() / 2),
+                new PendingAppends(
+                        routing, shared.leaders(), inFlight, AWAIT_LEADER, threads.timer(), threads.requests()),
+                shared.transactionGate()::number,
+                producerIds,
+                node.clock(),
                 node.meter());
+        var fetch = new FetchHandler(
+                routing,
+                new ByteBudget(limits.fetchMemoryBytes()),
+                limits.fetchBytes(),
+                threads.timer(),
+                threads.requests(),
+                RandomGenerator.getDefault(),
+                node.meter());
+        var listOffsets = new ListOffsetsHandler(routing, CONFIRM_LEADERSHIP, threads.requests());
+        var describer = new MetadataHandler(
+                config.clusterId(),
+                config.nodeId(),
+                config.foundingNodes(),
+                LogPolicies.nodeDefaults(config),
+                metadata,
+                shared.leaders());
+        var topicDefaults = new TopicHandler.Defaults(
+                config.topicDefaults().partitions(), config.topicDefaults().replicationFactor());
+        var status = new NodeStatusHandler(
+                new NodeStatusHandler.Identity(
+                        config.nodeId(),
+                        config.clusterId(),
+                        version(),
+                        ProcessHandle.current().pid()),
+                storage.replicas(),
+                metadata,
+                shared.readiness()::now,
+                node.notices()::all,
+                consensus.liveness()::peers,
+                consensus.quarantined()::reasons,
+                clock);
+        var transactions = new TransactionCoordinator(
+                shared.commands(),
+                shared.transactionGate(),
+                node.images(),
+                config.transactions(),
+                producerIds::next,
+                node.clock());
+        GrpcLeaderQueries leaderQueries = node.resources()
+                .add(new GrpcLeaderQueries(
+                        config.nodeId(),
+                        node.images()::latest,
+                        config.addresses().routes(),
+                        listOffsets,
+                        fetch,
+                        threads.timer()));
+        return new Handlers(
+                produce,
+                fetch,
+                listOffsets,
+                new ReplicaHandler(routing, config.dataDirectory()),
+                describer,
+                new TopicHandler(topicDefaults, metadata, describer, clock),
+                new CompactionHandler(metadata, logs::maintainer, logs::compactSoon, clock),
+                new MembershipHandler(metadata, consensus.levels()),
+                status,
+                consensus.quorum(),
+                new GroupHandler(
+                        config.nodeId(),
+                        shared.coordinator(),
+                        transactions,
+                        metadata,
+                        leaderQueries,
+                        config.timing().groups(),
+                        System::nanoTime),
+                new TransactionHandler(transactions, shared.coordinator()::epoch, metadata, clock));
     }
 
     /** @return where Kafka clients reach this node */
     private static NodeAddress startKafka(
-            NodeConfig.KafkaFront settings,
-            NodeContext node,
-            Storage storage,
-            Consensus consensus,
-            Handlers handlers,
-            KafkaGroups groups,
-            GroupHandlers coordinators,
-            TransactionGate transactionGate,
-            MetadataAccess metadata)
+            NodeConfig.KafkaFront settings, NodeContext node, Consensus consensus, Handlers handlers, Shared shared)
             throws NodeStartException {
+        NodeThreads threads = node.threads();
         CompletableFuture<NodeAddress> address = new CompletableFuture<>();
-        KafkaFront front = node.resources()
-                .add(Listeners.kafka(
-                        settings.listen(),
-                        node.clock(),
-                        new KafkaBackend(
-                                node.config(),
-                                address::join,
-                                handlers,
-                                groups,
-                                metadata,
-                                storage.replicas(),
-                                consensus.liveness(),
-                                node.threads().timer(),
-                                node.threads().requests(),
-                                coordinators,
-                                transactionGate)));
+        var backend = new KafkaBackend(
+                node.config(),
+                address::join,
+                shared.api(),
+                handlers,
+                new LeaderHandler(
+                        node.config().nodeId(),
+                        shared.metadata(),
+                        shared.leaders(),
+                        consensus.liveness(),
+                        threads.timer(),
+                        threads.requests()),
+                new TransactionalProduce(shared.transactionGate(), node.images(), shared.metadata()),
+                new KafkaGroups(shared.coordinator(), node.images()),
+                threads.requests());
+        KafkaFront front = node.resources().add(Listeners.kafka(settings.listen(), node.clock(), backend));
         address.complete(settings.advertised().orElse(front.address()));
         LOG.info("node {} serves Kafka clients at {}", node.config().nodeId(), address.join());
         return address.join();
@@ -306,7 +301,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
         return commands;
     }
 
-    private static PartitionLeaders.Told led(LocalPartitions partitions) {
+    private static ReportedLeaders.Report led(LocalPartitions partitions) {
         Map<PartitionId, Integer> epochs = new HashMap<>();
         for (LocalPartition partition : partitions.all()) {
             int epoch = partition.leadingEpoch();
@@ -314,7 +309,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 epochs.put(partition.id(), epoch);
             }
         }
-        return new PartitionLeaders.Told(true, epochs);
+        return new ReportedLeaders.Report(true, epochs);
     }
 
     /** Differs between two starts of a node. */

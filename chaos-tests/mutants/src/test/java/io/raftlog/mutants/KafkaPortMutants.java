@@ -23,7 +23,7 @@ final class KafkaPortMutants {
                     "M30",
                     "a busy partition refuses a batch and takes later ones, so a producer without idempotence is reordered",
                     List.of(in(BROKER + "listener.kafka.ProduceRequests", "append")
-                            .calls(BROKER + "api.ProduceHandler", "handle")
+                            .calls(BROKER + "api.ProduceHandler", "append")
                             .becomes(BROKER + "api.ProduceBugs#refusedIfBusy")),
                     verify("overtaken-send")));
 

@@ -25,6 +25,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
@@ -63,6 +65,16 @@ class ArchitectureRules {
             // The mark that chaos tests carry.
             Map.entry("tier", "protocol"),
             Map.entry("chaos", "chaos-tests"));
+
+    /** The packages of {@code io.raftlog.broker}, from the top down. That package itself wires them. */
+    private static final List<List<String>> NODE_LAYERS = List.of(
+            List.of("metrics"),
+            List.of("listener"),
+            List.of("api"),
+            List.of("group", "transaction"),
+            List.of("cluster"),
+            List.of("storage"),
+            List.of("config", "halt", "runtime"));
 
     private static final ImportOption NO_TEST_JARS = location -> !location.contains("-tests.jar");
 
@@ -134,6 +146,7 @@ class ArchitectureRules {
                         "io.raftlog.broker.listener.grpc..",
                         "io.raftlog.broker.listener.kafka..",
                         "io.raftlog.broker.listener.network..",
+                        "io.raftlog.broker.listener.peer..",
                         "io.raftlog.client.routing..",
                         "io.raftlog.protocol.v1..")
                 .should()
@@ -154,6 +167,58 @@ class ArchitectureRules {
                         resideInAnyPackage("java.nio.file..", "java.nio.channels..", "java.util.concurrent..")
                                 .or(belongToAnyOf(File.class, Thread.class, Clock.class, Instant.class, Random.class)))
                 .check(PRODUCTION);
+    }
+
+    @Test
+    void eachLayerOfTheNodeUsesOnlyTheLayersBelowIt() {
+        List<String> above = new ArrayList<>(List.of("io.raftlog.broker"));
+        for (List<String> layer : NODE_LAYERS) {
+            List<String> packages = layer.stream()
+                    .map(name -> "io.raftlog.broker." + name + "..")
+                    .toList();
+            noClasses()
+                    .that()
+                    .resideInAnyPackage(packages.toArray(String[]::new))
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage(above.toArray(String[]::new))
+                    .check(PRODUCTION);
+            above.addAll(packages);
+        }
+        classes()
+                .that()
+                .resideInAPackage("io.raftlog.broker..")
+                .should()
+                .resideInAnyPackage(above.toArray(String[]::new))
+                .check(PRODUCTION);
+    }
+
+    /**
+     * There are two exceptions. The package {@code peer} serves other nodes, not clients. {@code KafkaGroups} is the handler
+     * for Kafka's group messages, whose types the API must not know.
+     */
+    @Test
+    void listenersUseOnlyTheApiAndValues() {
+        DescribedPredicate<JavaClass> state = resideInAnyPackage(
+                        "io.raftlog.broker.group..",
+                        "io.raftlog.broker.transaction..",
+                        "io.raftlog.broker.cluster..",
+                        "io.raftlog.broker.storage..",
+                        "io.raftlog.broker.halt..")
+                .and(DescribedPredicate.describe("are no values", type -> !isValue(type)))
+                .and(DescribedPredicate.not(simpleName("KafkaGroups")));
+        noClasses()
+                .that()
+                .resideInAPackage("io.raftlog.broker.listener..")
+                .and()
+                .resideOutsideOfPackage("io.raftlog.broker.listener.peer..")
+                .should()
+                .dependOnClassesThat(state.or(simpleName("LocalPartition")).or(simpleName("LatestMetadata")))
+                .check(PRODUCTION);
+    }
+
+    private static boolean isValue(JavaClass type) {
+        return type.isRecord() || type.isEnum() || type.reflect().isSealed();
     }
 
     @Test

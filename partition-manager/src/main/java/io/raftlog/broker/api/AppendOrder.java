@@ -1,6 +1,6 @@
 package io.raftlog.broker.api;
 
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -68,16 +68,15 @@ public final class AppendOrder {
      *
      * @return an answer for each of the {@code batches}; the fence is in place when it completes
      */
-    <T> List<CompletableFuture<Answer<T>>> append(
-            PartitionId partition, int batches, Supplier<List<CompletableFuture<Answer<T>>>> append) {
-        List<CompletableFuture<Answer<T>>> answers = fence(partition)
-                .map(fence -> Collections.nCopies(
-                        batches, CompletableFuture.completedFuture(Answer.<T>refused(fence.refusal))))
+    <T> List<CompletableFuture<T>> append(
+            PartitionId partition, int batches, Supplier<List<CompletableFuture<T>>> append) {
+        List<CompletableFuture<T>> results = fence(partition)
+                .map(fence -> Collections.nCopies(batches, new RequestException(fence.refusal).<T>toFuture()))
                 .orElseGet(append);
-        return answers.stream()
-                .map(answer -> answer.whenComplete((result, failure) -> {
-                    if (result instanceof Answer.Refused<T> refused) {
-                        refused(partition, refused.refusal());
+        return results.stream()
+                .map(result -> result.whenComplete((done, failure) -> {
+                    if (failure != null) {
+                        RequestException.find(failure).ifPresent(refused -> refused(partition, refused.refusal()));
                     }
                 }))
                 .toList();

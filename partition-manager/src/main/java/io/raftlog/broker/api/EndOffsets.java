@@ -2,7 +2,6 @@ package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.group.LeaderQueries;
-import io.raftlog.broker.runtime.Answer;
 import io.raftlog.model.PartitionId;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -44,17 +43,15 @@ final class EndOffsets {
         if (running != null) {
             return running;
         }
-        leaders.offset(partition, new OffsetPosition.LastStable())
-                .thenApply(Answer::orThrow)
-                .whenComplete((end, failure) -> {
-                    inFlight.remove(partition, result);
-                    if (failure == null) {
-                        cached.merge(partition, end.offset(), Math::max);
-                        result.complete(end.offset());
-                    } else {
-                        result.completeExceptionally(failure);
-                    }
-                });
+        leaders.offset(partition, new OffsetPosition.LastStable()).whenComplete((end, failure) -> {
+            inFlight.remove(partition, result);
+            if (failure == null) {
+                cached.merge(partition, end.offset(), Math::max);
+                result.complete(end.offset());
+            } else {
+                result.completeExceptionally(failure);
+            }
+        });
         return result;
     }
 }

@@ -1,8 +1,8 @@
 package io.raftlog.broker.api;
 
 import io.raftlog.broker.api.FetchReply.Fetched;
-import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.runtime.NodeMeter;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.model.PartitionId;
@@ -38,7 +38,7 @@ public final class FetchHandler {
     private final Routing routing;
     private final ByteBudget memory;
     private final int maxBytes;
-    private final ServingGate gate;
+
     private final RequestTimer timer;
     private final Executor executor;
     private final RandomGenerator random;
@@ -54,7 +54,6 @@ public final class FetchHandler {
             Routing routing,
             ByteBudget memory,
             int maxBytes,
-            ServingGate gate,
             RequestTimer timer,
             Executor executor,
             RandomGenerator random,
@@ -62,7 +61,7 @@ public final class FetchHandler {
         this.routing = routing;
         this.memory = memory;
         this.maxBytes = maxBytes;
-        this.gate = gate;
+
         this.timer = timer;
         this.executor = executor;
         this.random = random;
@@ -101,12 +100,10 @@ public final class FetchHandler {
     /** The thread that sends them serves other clients, too, and must not wait for a disk. */
     private static FetchReply<StoredBatches> prefetched(FetchReply<StoredBatches> found) {
         for (Fetched<StoredBatches> partition : found.partitions()) {
-            if (partition.batches() instanceof Answer.Given<StoredBatches> given) {
-                try {
-                    given.value().prefetch();
-                } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                }
+            try {
+                partition.batches().prefetch();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         }
         return found;
@@ -132,17 +129,15 @@ public final class FetchHandler {
     private FetchReply<ByteBuffer> readAll(FetchReply<StoredBatches> found) {
         try (found) {
             long bytes = found.partitions().stream()
-                    .mapToLong(partition -> partition.batches() instanceof Answer.Given<StoredBatches> given
-                            ? given.value().sizeInBytes()
-                            : 0)
+                    .mapToLong(partition -> partition.batches().sizeInBytes())
                     .sum();
-            if (!memory.tryTake(bytes)) {
-                return refuseAll(
+            if (bytes > 0 && !memory.tryTake(bytes)) {
+                return readAll(refuseAll(
                         found.partitions().stream().map(Fetched::partition).toList(),
                         new Refusal(
                                 ErrorCode.BUSY,
                                 "this node is sending as many bytes to consumers as it may hold",
-                                "try again shortly; the limit is fetch.memory.bytes"));
+                                "try again shortly; the limit is fetch.memory.bytes")));
             }
             try {
                 return new FetchReply<>(
@@ -156,10 +151,7 @@ public final class FetchHandler {
 
     private static Fetched<ByteBuffer> read(Fetched<StoredBatches> found) {
         try {
-            Answer<ByteBuffer> batches = found.batches() instanceof Answer.Given<StoredBatches> given
-                    ? Answer.of(CommittedRecords.of(given.value().read(), found.aborted()))
-                    : ((Answer.Refused<StoredBatches>) found.batches()).as();
-            return found.with(batches);
+            return found.withBatches(CommittedRecords.of(found.batches().read(), found.aborted()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -167,13 +159,13 @@ public final class FetchHandler {
 
     private <B> CompletableFuture<FetchReply<B>> handle(
             FetchRequest request, FetchRound.Order order, Function<FetchReply<StoredBatches>, FetchReply<B>> delivery) {
-        Optional<Refusal> refusal = gate.refusal().or(() -> check(request));
+        Optional<Refusal> refusal = check(request);
         if (refusal.isPresent()) {
-            return CompletableFuture.completedFuture(refuseAll(
+            return CompletableFuture.completedFuture(delivery.apply(refuseAll(
                     request.targets().stream()
                             .map(FetchRequest.Target::partition)
                             .toList(),
-                    refusal.get()));
+                    refusal.get())));
         }
         int mostBytes = Math.min(request.maxBytes(), maxBytes);
         FetchRequest bounded = new FetchRequest(
@@ -191,13 +183,11 @@ public final class FetchHandler {
 
     private void count(FetchReply<?> reply) {
         for (Fetched<?> fetched : reply.partitions()) {
-            if (fetched.batches() instanceof Answer.Given<?> given) {
-                int bytes = given.value() instanceof StoredBatches stored
-                        ? stored.sizeInBytes()
-                        : ((ByteBuffer) given.value()).remaining();
-                if (bytes > 0) {
-                    meter.fetched(fetched.partition(), bytes);
-                }
+            int bytes = fetched.batches() instanceof StoredBatches stored
+                    ? stored.sizeInBytes()
+                    : ((ByteBuffer) fetched.batches()).remaining();
+            if (bytes > 0) {
+                meter.fetched(fetched.partition(), bytes);
             }
         }
     }
@@ -220,9 +210,10 @@ public final class FetchHandler {
         return Optional.empty();
     }
 
-    private static <B> FetchReply<B> refuseAll(List<PartitionId> partitions, Refusal refusal) {
-        List<Fetched<B>> refused = partitions.stream()
-                .map(partition -> new Fetched<B>(partition, Answer.refused(refusal), 0, 0))
+    private static FetchReply<StoredBatches> refuseAll(List<PartitionId> partitions, Refusal refusal) {
+        Optional<RequestException> failure = Optional.of(new RequestException(refusal));
+        List<Fetched<StoredBatches>> refused = partitions.stream()
+                .map(partition -> Fetched.withoutRecords(partition, failure, 0, 0))
                 .toList();
         return new FetchReply<>(refused, () -> {});
     }

@@ -1,9 +1,11 @@
 package io.raftlog.broker.api;
 
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.log.AbortedTransaction;
+import io.raftlog.log.StoredBatches;
 import io.raftlog.model.PartitionId;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Records for a consumer. Close it once they are sent: until then their files are kept, or their memory counts against the
@@ -14,24 +16,26 @@ import java.util.List;
  * @param <B> whole batches, the first with the requested offset; empty if there are no records yet
  */
 public final class FetchReply<B> implements AutoCloseable {
-    /**
+    /** @param failure why the partition cannot be read; then there are no batches
      * @param highWatermark 0 if this node has no replica of the partition
      * @param aborted transactions whose records a reader of committed records skips; empty for others
      */
     public record Fetched<B>(
             PartitionId partition,
-            Answer<B> batches,
+            B batches,
+            Optional<RequestException> failure,
             long highWatermark,
             long logStartOffset,
             long lastStableOffset,
             List<AbortedTransaction> aborted) {
-        /** Without records. */
-        Fetched(PartitionId partition, Answer<B> batches, long highWatermark, long logStartOffset) {
-            this(partition, batches, highWatermark, logStartOffset, highWatermark, List.of());
+        static Fetched<StoredBatches> withoutRecords(
+                PartitionId partition, Optional<RequestException> failure, long highWatermark, long logStartOffset) {
+            return new Fetched<>(
+                    partition, StoredBatches.NONE, failure, highWatermark, logStartOffset, highWatermark, List.of());
         }
 
-        <C> Fetched<C> with(Answer<C> others) {
-            return new Fetched<>(partition, others, highWatermark, logStartOffset, lastStableOffset, aborted);
+        <C> Fetched<C> withBatches(C others) {
+            return new Fetched<>(partition, others, failure, highWatermark, logStartOffset, lastStableOffset, aborted);
         }
     }
 

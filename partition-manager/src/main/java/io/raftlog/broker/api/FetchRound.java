@@ -1,7 +1,6 @@
 package io.raftlog.broker.api;
 
 import io.raftlog.broker.api.FetchReply.Fetched;
-import io.raftlog.broker.runtime.Answer;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.partition.FetchResult;
 import io.raftlog.partition.Isolation;
@@ -13,6 +12,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -123,7 +123,8 @@ final class FetchRound {
                             : fetched.highWatermark()));
             return CompletableFuture.completedFuture(new Fetched<>(
                     target.partition(),
-                    Answer.of(batches),
+                    batches,
+                    Optional.empty(),
                     fetched.highWatermark(),
                     fetched.logStartOffset(),
                     fetched.lastStableOffset(),
@@ -135,7 +136,7 @@ final class FetchRound {
                     no.refusal().code() == ErrorCode.OFFSET_OUT_OF_RANGE && target.offset() > no.highWatermark();
             return beyond
                     ? confirmedBeyond(partition, target, no)
-                    : CompletableFuture.completedFuture(refused(partition, target, no.refusal(), no));
+                    : CompletableFuture.completedFuture(refused(target, no.refusal(), no));
         }
         throw new AssertionError(result);
     }
@@ -157,24 +158,25 @@ final class FetchRound {
                                 ErrorCode.READ_UNAVAILABLE,
                                 "offset " + target.offset() + " of " + routing.name(target.partition())
                                         + " is beyond what this node has, and no majority confirms that it still leads");
-                        return refused(partition, target, unconfirmed, no);
+                        return refused(target, unconfirmed, no);
                     }
                     return end < target.offset()
-                            ? refused(partition, target, no.refusal(), no)
-                            : new Fetched<>(
-                                    target.partition(), Answer.of(StoredBatches.NONE), end, no.logStartOffset());
+                            ? refused(target, no.refusal(), no)
+                            : Fetched.withoutRecords(target.partition(), Optional.empty(), end, no.logStartOffset());
                 });
     }
 
-    private Fetched<StoredBatches> refused(
-            LocalPartition partition, FetchRequest.Target target, Refusal refusal, FetchResult.Refused no) {
-        return new Fetched<>(
-                target.partition(), routing.refused(partition, refusal), no.highWatermark(), no.logStartOffset());
+    private Fetched<StoredBatches> refused(FetchRequest.Target target, Refusal refusal, FetchResult.Refused no) {
+        return Fetched.withoutRecords(
+                target.partition(),
+                Optional.of(routing.failure(target.partition(), refusal)),
+                no.highWatermark(),
+                no.logStartOffset());
     }
 
     private CompletableFuture<Fetched<StoredBatches>> notHere(FetchRequest.Target target) {
         refused = true;
-        return routing.<StoredBatches>notHere(target.partition())
-                .thenApply(answer -> new Fetched<>(target.partition(), answer, 0, 0));
+        return routing.noReplica(target.partition())
+                .thenApply(failure -> Fetched.withoutRecords(target.partition(), Optional.of(failure), 0, 0));
     }
 }

@@ -4,7 +4,6 @@ import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.group.GroupCoordinator;
 import io.raftlog.broker.group.LeaderQueries;
-import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.runtime.LeaderRedirect;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
@@ -99,10 +98,7 @@ public final class GroupHandler {
                 .toList();
         return atCoordinator(
                         request.getGroupId(),
-                        () -> Futures.inBatches(
-                                        unknownTopics,
-                                        1,
-                                        name -> metadata.topic(name).thenApply(Answer::orThrow))
+                        () -> Futures.inBatches(unknownTopics, 1, name -> metadata.topic(name))
                                 .thenCompose(found -> coordinator.heartbeat(request, caller.address())))
                 .thenApply(response -> {
                     if (response.getMemberEpoch() == GroupCoordinator.LEAVE_EPOCH && request.getMemberEpoch() >= 0) {
@@ -229,7 +225,7 @@ public final class GroupHandler {
 
     /** Includes every change that was acknowledged before. Any node serves this: the settings are in the metadata. */
     public CompletableFuture<ListGroupConfigsResponse> listConfigs() {
-        return metadata.freshImage().thenApply(Answer::orThrow).thenApply(image -> {
+        return metadata.freshImage().thenApply(image -> {
             var response = ListGroupConfigsResponse.newBuilder();
             image.groupConfigs()
                     .byGroup()
@@ -244,7 +240,6 @@ public final class GroupHandler {
         String groupId = request.getGroup().getGroupId();
         RequestException.throwIfPresent(Names.checkId("group id", groupId));
         return metadata.freshImage()
-                .thenApply(Answer::orThrow)
                 .thenCompose(
                         image -> alterConfigs(image, groupId, request.getGroup().getConfigsMap(), Set.of(), false))
                 .thenApply(done -> SetGroupConfigsResponse.getDefaultInstance());
@@ -264,8 +259,7 @@ public final class GroupHandler {
         return validateOnly
                 ? CompletableFuture.completedFuture(image)
                 : metadata.change(Commands.alterGroupConfigs(
-                                groupId, set, unset, settings.limits().groups()))
-                        .thenApply(Answer::orThrow);
+                        groupId, set, unset, settings.limits().groups()));
     }
 
     private <T> CompletableFuture<T> atCoordinator(String groupId, Supplier<CompletableFuture<T>> operation) {

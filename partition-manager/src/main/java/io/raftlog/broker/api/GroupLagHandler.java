@@ -6,7 +6,6 @@ import io.raftlog.broker.group.GroupCoordinator;
 import io.raftlog.broker.group.GroupOffsets;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.LeaderQueries;
-import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
@@ -110,9 +109,8 @@ record GroupLagHandler(
             return CompletableFuture.completedFuture(0L);
         }
         return leaders.timestampAt(partition, next)
-                .thenApply(Answer::orThrow)
                 .thenCombine(
-                        leaders.timestampAt(partition, end - 1).thenApply(Answer::orThrow),
+                        leaders.timestampAt(partition, end - 1),
                         (first, last) -> first < 0 || last < 0 ? UNKNOWN : Math.max(0, last - first))
                 .exceptionally(failure -> UNKNOWN);
     }

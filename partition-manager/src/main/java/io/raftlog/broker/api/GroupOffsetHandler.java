@@ -121,7 +121,7 @@ record GroupOffsetHandler(
                         .isPresent());
         return allKnown
                 ? CompletableFuture.completedFuture(image)
-                : metadata.caughtUp().exceptionally(failure -> metadata.image());
+                : metadata.freshImage().exceptionally(failure -> metadata.image());
     }
 
     /** @param restored whether the offset comes from a backup, which may hold anything that a Kafka client can commit */

@@ -1,25 +1,16 @@
 package io.raftlog.broker.api;
 
-import io.raftlog.broker.runtime.NodeMeter;
-
-/**
- * The handlers of all requests except those about consumer groups, for every protocol front.
- *
- * @param meter told by the fronts how they answer
- */
+/** The handlers that all listeners share. A listener calls them only for requests that the {@link Api} admits. */
 public record Handlers(
         ProduceHandler produce,
         FetchHandler fetch,
         ListOffsetsHandler listOffsets,
-        InitProducerHandler initProducer,
+        ReplicaHandler replicas,
         MetadataHandler metadata,
-        NodeStatusHandler nodeStatus,
-        CreateTopicHandler createTopic,
-        AlterTopicHandler alterTopic,
-        DeleteTopicHandler deleteTopic,
-        TrimHandler trim,
+        TopicHandler topics,
         CompactionHandler compaction,
         MembershipHandler membership,
-        ClusterLevelHandler clusterLevel,
+        NodeStatusHandler nodeStatus,
         QuorumHandler quorum,
-        NodeMeter meter) {}
+        GroupHandler groups,
+        TransactionHandler transactions) {}

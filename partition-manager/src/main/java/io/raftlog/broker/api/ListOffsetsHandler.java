@@ -1,7 +1,7 @@
 package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.OffsetPosition;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.EpochEnd;
 import io.raftlog.partition.Isolation;
@@ -9,7 +9,6 @@ import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Refusal;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +19,7 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
- * Finds offsets by position, timestamp or leader epoch. Only the leader answers: a follower may lag.
+ * Finds offsets by position, timestamp or leader epoch. Only the leader responds, because a follower may lag.
  *
  * <p>Thread-safe.
  */
@@ -28,7 +27,6 @@ public final class ListOffsetsHandler {
     private static final TimedOffset NO_SUCH_RECORD = new TimedOffset(-1, -1);
 
     private final Routing routing;
-    private final ServingGate gate;
     private final Duration timeout;
     private final Executor executor;
 
@@ -36,28 +34,23 @@ public final class ListOffsetsHandler {
      * @param timeout how long a leader may take to confirm its leadership
      * @param executor reads the files
      */
-    public ListOffsetsHandler(Routing routing, ServingGate gate, Duration timeout, Executor executor) {
+    public ListOffsetsHandler(Routing routing, Duration timeout, Executor executor) {
         this.routing = routing;
-        this.gate = gate;
         this.timeout = timeout;
         this.executor = executor;
     }
 
-    /**
-     * Offset and timestamp are -1 if no record is late enough. The timestamp is also -1 if the request was not by
-     * timestamp.
-     */
-    public CompletableFuture<Answer<TimedOffset>> handle(PartitionId id, OffsetPosition position) {
+    /** Offset and timestamp are -1 if no record is late enough. The timestamp is -1 unless the search is by time. */
+    public CompletableFuture<TimedOffset> handle(PartitionId id, OffsetPosition position) {
         return asLeader(id, (partition, status) -> {
             if (position instanceof OffsetPosition.Earliest) {
-                return CompletableFuture.completedFuture(Answer.of(new TimedOffset(status.logStartOffset(), -1)));
+                return CompletableFuture.completedFuture(new TimedOffset(status.logStartOffset(), -1));
             }
             if (position instanceof OffsetPosition.Latest) {
-                return confirmed(partition, Runnable::run, end -> Answer.of(new TimedOffset(end, -1)));
+                return confirmed(partition, Runnable::run, end -> new TimedOffset(end, -1));
             }
             if (position instanceof OffsetPosition.LastStable) {
-                return confirmed(
-                        partition, Runnable::run, end -> Answer.of(new TimedOffset(partition.lastStableOffset(), -1)));
+                return confirmed(partition, Runnable::run, end -> new TimedOffset(partition.lastStableOffset(), -1));
             }
             if (position instanceof OffsetPosition.AtTime at) {
                 return search(partition, at.isolation(), () -> partition.offsetForTime(at.timestampMs()));
@@ -70,53 +63,47 @@ public final class ListOffsetsHandler {
     }
 
     /** Where a leader epoch ends; empty if the epoch is negative or later than the leader's. */
-    public CompletableFuture<Answer<Optional<EpochEnd>>> endOf(PartitionId id, int epoch) {
+    public CompletableFuture<Optional<EpochEnd>> endOf(PartitionId id, int epoch) {
         return asLeader(
                 id,
                 (partition, status) -> confirmed(partition, Runnable::run, end -> {
                     int leaderEpoch = partition.leadingEpoch();
-                    return leaderEpoch == 0
-                            ? routing.notLeader(partition)
-                            : Answer.of(partition.endOf(epoch, leaderEpoch));
+                    if (leaderEpoch == 0) {
+                        throw routing.notLeader(id);
+                    }
+                    return partition.endOf(epoch, leaderEpoch);
                 }));
     }
 
-    private <T> CompletableFuture<Answer<T>> asLeader(
-            PartitionId id, BiFunction<LocalPartition, PartitionReplica.Status, CompletableFuture<Answer<T>>> query) {
-        Optional<Refusal> closed = gate.refusal();
-        if (closed.isPresent()) {
-            return CompletableFuture.completedFuture(Answer.refused(closed.get()));
-        }
-        LocalPartition partition = routing.find(id).orElse(null);
-        if (partition == null) {
-            return routing.notHere(id);
-        }
-        return partition
-                .status()
-                .filter(PartitionReplica.Status::leader)
-                .map(status -> query.apply(partition, status))
-                .orElseGet(() -> CompletableFuture.completedFuture(routing.notLeader(partition)));
+    private <T> CompletableFuture<T> asLeader(
+            PartitionId id, BiFunction<LocalPartition, PartitionReplica.Status, CompletableFuture<T>> query) {
+        return routing.withReplica(
+                id,
+                partition -> partition
+                        .status()
+                        .filter(PartitionReplica.Status::leader)
+                        .map(status -> query.apply(partition, status))
+                        .orElseGet(() -> routing.notLeader(id).toFuture()));
     }
 
-    private CompletableFuture<Answer<TimedOffset>> search(
+    private CompletableFuture<TimedOffset> search(
             LocalPartition partition, Isolation isolation, Supplier<Optional<TimedOffset>> search) {
         return confirmed(
                 partition,
                 executor,
-                end -> Answer.of(search.get()
+                end -> search.get()
                         .filter(found -> isolation == Isolation.READ_UNCOMMITTED
                                 || found.offset() < partition.lastStableOffset())
-                        .orElse(NO_SUCH_RECORD)));
+                        .orElse(NO_SUCH_RECORD));
     }
 
     /**
-     * Reads once a majority has confirmed the leadership, and all that was acknowledged is applied. Consumers move their
-     * position by the answer: that of a deposed leader, or of one that is still catching up, would make them skip or repeat.
+     * Reads linearizably: after a quorum has confirmed the leadership and every acknowledged entry is applied. Consumers
+     * move their position by the result, so a stale one would make them skip or repeat records.
      *
      * @param read gets the high watermark, and runs on {@code reader}
      */
-    private <T> CompletableFuture<Answer<T>> confirmed(
-            LocalPartition partition, Executor reader, LongFunction<Answer<T>> read) {
+    private <T> CompletableFuture<T> confirmed(LocalPartition partition, Executor reader, LongFunction<T> read) {
         return partition
                 .endOffset()
                 .copy()
@@ -130,9 +117,9 @@ public final class ListOffsetsHandler {
                                     .status()
                                     .filter(PartitionReplica.Status::leader)
                                     .isEmpty()) {
-                                return routing.notLeader(partition);
+                                throw routing.notLeader(partition.id());
                             }
-                            return Answer.refused(
+                            throw new RequestException(
                                     ErrorCode.READ_UNAVAILABLE,
                                     "the leader of " + routing.name(partition.id())
                                             + " could not confirm with a majority that it still leads: " + failure,

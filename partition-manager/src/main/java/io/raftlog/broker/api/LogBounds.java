@@ -11,7 +11,6 @@ record LogBounds(long start, long end) {
         return leaders.offset(partition, new OffsetPosition.Earliest())
                 .thenCombine(
                         leaders.offset(partition, new OffsetPosition.LastStable()),
-                        (start, end) -> new LogBounds(
-                                start.orThrow().offset(), end.orThrow().offset()));
+                        (start, end) -> new LogBounds(start.offset(), end.offset()));
     }
 }

@@ -1,129 +1,189 @@
 package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.MetadataAccess;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.cluster.NodeLevels;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.format.Format;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataState;
+import io.raftlog.metadata.Reassignment;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.metadata.v1.Move;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.CancelMoveRequest;
+import io.raftlog.protocol.v1.CancelMoveResponse;
+import io.raftlog.protocol.v1.ChangeNodeRequest;
+import io.raftlog.protocol.v1.ChangeNodeResponse;
+import io.raftlog.protocol.v1.MoveReplicasRequest;
+import io.raftlog.protocol.v1.MoveReplicasResponse;
+import io.raftlog.protocol.v1.RaiseLevelResponse;
+import io.raftlog.protocol.v1.ReplicaMove;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
- * Moves replicas, and drains and removes nodes. Answers once this node's copy of the metadata shows the request, not
- * when it is carried out.
+ * Moves replicas, drains and removes nodes, and raises the cluster level. A future completes once this node's copy of
+ * the metadata shows the request, which is before any replica has moved.
  *
  * <p>Thread-safe.
  */
 public final class MembershipHandler {
-    /** The nodes that are to hold a partition. */
-    public record Target(String topic, int partition, List<Integer> nodeIds) {
-        public Target {
-            nodeIds = List.copyOf(nodeIds);
-        }
-    }
-
     private final MetadataAccess metadata;
-    private final ServingGate gate;
+    private final NodeLevels levels;
 
-    public MembershipHandler(MetadataAccess metadata, ServingGate gate) {
+    public MembershipHandler(MetadataAccess metadata, NodeLevels levels) {
         this.metadata = metadata;
-        this.gate = gate;
+        this.levels = levels;
     }
 
-    /** @param dryRun only list the moves */
-    public CompletableFuture<Answer<List<ReplicaMoveStatus>>> move(List<Target> targets, boolean dryRun) {
-        return withImage(image -> {
-            List<Move> moves = new ArrayList<>();
-            for (Target target : targets) {
-                Answer<PartitionId> id = partition(target.topic(), target.partition(), image);
-                if (id instanceof Answer.Refused<PartitionId> refused) {
-                    return CompletableFuture.completedFuture(refused.as());
-                }
-                moves.add(Commands.move(((Answer.Given<PartitionId>) id).value(), target.nodeIds()));
-            }
-            return change(Commands.moveReplicas(moves), image, dryRun);
-        });
+    public CompletableFuture<MoveReplicasResponse> move(MoveReplicasRequest request) {
+        return change(image -> Commands.moveReplicas(targets(request, image)), request.getDryRun())
+                .thenApply(moves ->
+                        MoveReplicasResponse.newBuilder().addAllMoves(moves).build());
     }
 
-    /** Starts the moves after which all nodes hold and lead about equally many replicas. */
-    public CompletableFuture<Answer<List<ReplicaMoveStatus>>> evenOut(boolean dryRun) {
-        return withImage(image -> change(Commands.moveReplicas(MetadataState.movesToEvenOut(image)), image, dryRun));
+    private static List<Move> targets(MoveReplicasRequest request, MetadataImage image) {
+        return request.getEvenOut()
+                ? MetadataState.movesToEvenOut(image)
+                : request.getMovesList().stream()
+                        .map(move ->
+                                Commands.move(partition(move.getTopic(), move.getPartition(), image), move.getToList()))
+                        .toList();
     }
 
-    public CompletableFuture<Answer<List<ReplicaMoveStatus>>> cancel(String topic, int partition) {
-        return withImage(image -> {
-            Answer<PartitionId> id = partition(topic, partition, image);
-            return id instanceof Answer.Given<PartitionId> given
-                    ? change(Commands.cancelMove(given.value()), image, false)
-                    : CompletableFuture.completedFuture(((Answer.Refused<PartitionId>) id).as());
-        });
+    public CompletableFuture<CancelMoveResponse> cancel(CancelMoveRequest request) {
+        return change(image -> Commands.cancelMove(partition(request.getTopic(), request.getPartition(), image)), false)
+                .thenApply(moves -> CancelMoveResponse.getDefaultInstance());
     }
 
-    public CompletableFuture<Answer<List<ReplicaMoveStatus>>> change(
-            int nodeId, NodeStateRequest change, boolean dryRun) {
-        Command command = switch (change) {
+    public CompletableFuture<ChangeNodeResponse> changeNode(ChangeNodeRequest request) {
+        int nodeId = request.getNodeId();
+        Command command = switch (request.getChange()) {
             case DRAIN -> Commands.drainNode(nodeId);
             case UNDRAIN -> Commands.undrainNode(nodeId);
             case REMOVE -> Commands.removeNode(nodeId, false);
             case REMOVE_WITH_REPLICAS -> Commands.removeNode(nodeId, true);
+            case CHANGE_UNKNOWN, UNRECOGNIZED ->
+                throw RequestException.invalid("a change of a node that this version does not know");
         };
-        return withImage(image -> image.node(nodeId).isPresent()
-                ? change(command, image, dryRun)
-                : CompletableFuture.completedFuture(Answer.refused(
+        Function<MetadataImage, Command> ifRegistered = image -> {
+            if (image.node(nodeId).isEmpty()) {
+                throw new RequestException(
                         ErrorCode.UNKNOWN_NODE,
                         "there is no node " + nodeId + "; there are "
                                 + image.nodes().keySet(),
-                        "see the nodes: raftlog node list")));
-    }
-
-    private CompletableFuture<Answer<List<ReplicaMoveStatus>>> change(
-            Command command, MetadataImage before, boolean dryRun) {
-        return (dryRun ? metadata.dryRun(command) : metadata.change(command)).thenApply(answer -> {
-            if (answer instanceof Answer.Given<MetadataImage> after) {
-                return Answer.of(ReplicaMoveStatus.begun(before, after.value()));
+                        "see the nodes: raftlog node list");
             }
-            return ((Answer.Refused<MetadataImage>) answer).as();
-        });
+            return command;
+        };
+        return change(ifRegistered, request.getDryRun())
+                .thenApply(moves ->
+                        ChangeNodeResponse.newBuilder().addAllMoves(moves).build());
     }
 
-    private interface Asked {
-        CompletableFuture<Answer<List<ReplicaMoveStatus>>> of(MetadataImage image);
+    /** Raises the cluster level to the highest one that every node supports. */
+    public CompletableFuture<RaiseLevelResponse> raiseLevel() {
+        return metadata.freshImage().thenCompose(this::raiseLevel);
     }
 
-    private CompletableFuture<Answer<List<ReplicaMoveStatus>>> withImage(Asked asked) {
-        Optional<Refusal> closed = gate.refusal();
-        if (closed.isPresent()) {
-            return CompletableFuture.completedFuture(Answer.refused(closed.get()));
+    private CompletableFuture<RaiseLevelResponse> raiseLevel(MetadataImage image) {
+        Optional<Command> next = levels.next(image);
+        if (next.isPresent()) {
+            return metadata.change(next.get()).thenCompose(this::raiseLevel);
         }
-        return metadata.freshImage().thenCompose(fresh -> {
-            if (fresh instanceof Answer.Given<MetadataImage> image) {
-                return asked.of(image.value());
-            }
-            return CompletableFuture.completedFuture(((Answer.Refused<MetadataImage>) fresh).as());
-        });
+        if (image.level() < Format.NEWEST_LEVEL) {
+            Set<Integer> outdated = new TreeSet<>(image.nodes().keySet());
+            outdated.removeAll(levels.able(image, image.level() + 1));
+            throw new RequestException(
+                    ErrorCode.LEVEL_TOO_LOW,
+                    "the cluster stays at level " + image.level() + ": nodes " + outdated
+                            + " run a version that can do no more, or are not heard",
+                    "upgrade or start them first: raftlog cluster upgrade shows their versions");
+        }
+        return CompletableFuture.completedFuture(
+                RaiseLevelResponse.newBuilder().setLevel(image.level()).build());
     }
 
-    private static Answer<PartitionId> partition(String name, int partition, MetadataImage image) {
-        RegisteredTopic topic = image.topic(name).orElse(null);
-        if (topic == null) {
-            return Answer.refused(TopicRules.unknownTopic(name, image.topics().keySet()));
-        }
+    /** Creates a command from a fresh image and applies it. Returns the moves that it starts. */
+    private CompletableFuture<List<ReplicaMove>> change(Function<MetadataImage, Command> command, boolean dryRun) {
+        return metadata.freshImage()
+                .thenCompose(before ->
+                        metadata.change(command.apply(before), dryRun).thenApply(after -> started(before, after)));
+    }
+
+    private static PartitionId partition(String name, int partition, MetadataImage image) {
+        RegisteredTopic topic = image.topic(name)
+                .orElseThrow(() -> new RequestException(
+                        TopicRules.unknownTopic(name, image.topics().keySet())));
         if (partition < 0 || partition >= topic.partitions().size()) {
-            return Answer.refused(
+            throw new RequestException(
                     ErrorCode.UNKNOWN_PARTITION,
                     "topic \"" + name + "\" has no partition " + partition + ", only 0 to "
                             + (topic.partitions().size() - 1),
                     "see them: raftlog topic describe " + name);
         }
-        return Answer.of(topic.partitionId(partition));
+        return topic.partitionId(partition);
+    }
+
+    /** All reassignments in progress. */
+    static List<ReplicaMove> moves(MetadataImage image) {
+        List<ReplicaMove> moves = new ArrayList<>();
+        for (Reassignment step : image.membership().reassignments().values()) {
+            image.topic(step.partition().topicId())
+                    .ifPresent(
+                            topic -> moves.add(describe(topic, step.partition().partition(), step.target())
+                                    .setIncoming(step.incoming())
+                                    .setOutgoing(step.outgoing())
+                                    .setPhase(phase(step))
+                                    .build()));
+        }
+        return moves;
+    }
+
+    private static ReplicaMove.Phase phase(Reassignment step) {
+        return switch (step.phase()) {
+            case QUEUED -> ReplicaMove.Phase.QUEUED;
+            case ADDING -> ReplicaMove.Phase.COPYING;
+            case REVERTING -> ReplicaMove.Phase.REVERTING;
+            case REMOVING -> ReplicaMove.Phase.REMOVING;
+            case WIPING -> ReplicaMove.Phase.WIPING;
+        };
+    }
+
+    /** The reassignments that a change has started, and the partitions whose replicas it has only reordered. */
+    private static List<ReplicaMove> started(MetadataImage before, MetadataImage after) {
+        List<ReplicaMove> earlier = moves(before);
+        List<ReplicaMove> started = moves(after);
+        started.removeIf(move -> earlier.stream()
+                .anyMatch(other -> other.getTopic().equals(move.getTopic())
+                        && other.getPartition() == move.getPartition()
+                        && other.getToList().equals(move.getToList())));
+        for (RegisteredTopic topic : before.topics().values()) {
+            RegisteredTopic changed = after.topic(topic.id()).orElse(topic);
+            for (int partition = 0; partition < topic.partitions().size(); partition++) {
+                List<Integer> replicas = changed.partitions().get(partition).replicas();
+                if (!replicas.equals(topic.partitions().get(partition).replicas())) {
+                    started.add(describe(topic, partition, replicas).build());
+                }
+            }
+        }
+        return started;
+    }
+
+    private static ReplicaMove.Builder describe(RegisteredTopic topic, int partition, List<Integer> target) {
+        return ReplicaMove.newBuilder()
+                .setTopic(topic.name())
+                .setPartition(partition)
+                .addAllFrom(topic.partitions().get(partition).replicas())
+                .addAllTo(target);
     }
 }

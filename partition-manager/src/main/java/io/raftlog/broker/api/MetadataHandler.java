@@ -1,109 +1,154 @@
 package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.MetadataAccess;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.cluster.PartitionLeaders;
+import io.raftlog.broker.runtime.Protos;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.RegisteredNode;
+import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.GetMetadataRequest;
+import io.raftlog.protocol.v1.GetMetadataResponse;
+import io.raftlog.protocol.v1.NodeInfo;
+import io.raftlog.protocol.v1.TopicInfo;
 import io.raftlog.raft.RaftMember;
 import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Describes the cluster from this node's copy of the metadata. Before a topic counts as unknown, it is looked up again
- * in an up-to-date image.
+ * Describes nodes and topics from this node's copy of the metadata. It is the listeners' only view of the metadata, and
+ * it is read-only.
  *
  * <p>Thread-safe.
  */
 public final class MetadataHandler {
-    private static final int MOST_NAMES = 10_000;
+    private static final int MAX_TOPIC_NAMES = 10_000;
 
     private final String clusterId;
     private final int nodeId;
     private final List<RaftMember> founders;
+    private final Map<String, String> topicDefaults;
     private final MetadataAccess metadata;
-    private final TopicDescriber describer;
-    private final ServingGate gate;
+    private final PartitionLeaders leaders;
 
+    /** @param topicDefaults the defaults for topic configs in this node's configuration */
     public MetadataHandler(
             String clusterId,
             int nodeId,
             List<RaftMember> founders,
+            Map<String, String> topicDefaults,
             MetadataAccess metadata,
-            TopicDescriber describer,
-            ServingGate gate) {
+            PartitionLeaders leaders) {
         this.clusterId = clusterId;
         this.nodeId = nodeId;
         this.founders = founders;
+        this.topicDefaults = Map.copyOf(topicDefaults);
         this.metadata = metadata;
-        this.describer = describer;
-        this.gate = gate;
+        this.leaders = leaders;
     }
 
-    /** @param names empty for all topics */
-    public CompletableFuture<Answer<ClusterStatus>> handle(List<String> names) {
-        Optional<Refusal> refusal = gate.refusal().or(() -> check(names));
-        if (refusal.isPresent()) {
-            return CompletableFuture.completedFuture(Answer.refused(refusal.get()));
+    /** See {@link MetadataAccess#image}. */
+    public MetadataImage image() {
+        return metadata.image();
+    }
+
+    /** See {@link MetadataAccess#freshImage}. */
+    public CompletableFuture<MetadataImage> freshImage() {
+        return metadata.freshImage();
+    }
+
+    /** See {@link MetadataAccess#imageWith}. */
+    public CompletableFuture<MetadataImage> imageWith(Collection<String> topics) {
+        return metadata.imageWith(topics);
+    }
+
+    /** See {@link MetadataAccess#topic(String)}. */
+    public CompletableFuture<RegisteredTopic> topic(String name) {
+        return metadata.topic(name);
+    }
+
+    /** The leader of the metadata group; 0 if unknown. */
+    public int leaderId() {
+        return metadata.leaderId();
+    }
+
+    public Map<String, String> topicDefaults() {
+        return topicDefaults;
+    }
+
+    public CompletableFuture<GetMetadataResponse> describe(GetMetadataRequest request) {
+        List<String> names = request.getTopicsList();
+        if (names.size() > MAX_TOPIC_NAMES) {
+            throw new RequestException(
+                    ErrorCode.LIMIT_EXCEEDED,
+                    names.size() + " names of topics are more than " + MAX_TOPIC_NAMES,
+                    "request all topics instead, by naming none");
         }
-        MetadataImage image = metadata.image();
-        if (image.topics().keySet().containsAll(names)) {
-            return CompletableFuture.completedFuture(Answer.of(describe(image, names)));
+        return (request.getUpToDate() ? freshImage() : imageWith(names))
+                .thenApply(image -> describeCluster(image, names));
+    }
+
+    private GetMetadataResponse describeCluster(MetadataImage image, List<String> names) {
+        var response = GetMetadataResponse.newBuilder()
+                .setClusterId(clusterId)
+                .setNodeId(nodeId)
+                .setMetadataLeaderId(leaderId())
+                .setMetadataVersion(image.version())
+                .addAllMoves(MembershipHandler.moves(image));
+        for (RegisteredNode node : image.nodes().values()) {
+            response.addNodes(node(node.nodeId(), node.clientAddress())
+                    .setState(
+                            switch (image.membership().state(node.nodeId())) {
+                                case ACTIVE -> NodeInfo.State.ACTIVE;
+                                case DRAINING -> NodeInfo.State.DRAINING;
+                                case LEAVING -> NodeInfo.State.LEAVING;
+                            }));
         }
-        // If the metadata group cannot be reached, an older image is better than no answer.
-        return metadata.caughtUp()
-                .exceptionally(failure -> metadata.image())
-                .thenApply(fresh -> Answer.of(describe(fresh, names)));
+        for (RaftMember founder : founders) {
+            if (image.node(founder.nodeId()).isEmpty()
+                    && !image.membership().removed().containsKey(founder.nodeId())) {
+                response.addAwaitedNodes(node(founder.nodeId(), founder.address()));
+            }
+        }
+        for (String name : names.isEmpty() ? image.topics().keySet() : names) {
+            response.addTopics(image.topic(name)
+                    .map(topic -> describe(image, topic))
+                    .orElseGet(() -> TopicInfo.newBuilder()
+                            .setName(name)
+                            .setError(Protos.error(
+                                    TopicRules.unknownTopic(name, image.topics().keySet())))
+                            .build()));
+        }
+        return response.build();
     }
 
-    /** As {@link #handle}, with everything that was committed when this was called. */
-    public CompletableFuture<Answer<ClusterStatus>> upToDate(List<String> names) {
-        Optional<Refusal> refusal = gate.refusal().or(() -> check(names));
-        return refusal.isPresent()
-                ? CompletableFuture.completedFuture(Answer.refused(refusal.get()))
-                : metadata.freshImage()
-                        .thenApply(fresh -> fresh instanceof Answer.Given<MetadataImage> given
-                                ? Answer.of(describe(given.value(), names))
-                                : ((Answer.Refused<MetadataImage>) fresh).as());
+    private static NodeInfo.Builder node(int id, NodeAddress address) {
+        return NodeInfo.newBuilder().setNodeId(id).setHost(address.host()).setPort(address.port());
     }
 
-    private static Optional<Refusal> check(List<String> names) {
-        return names.size() <= MOST_NAMES
-                ? Optional.empty()
-                : Optional.of(new Refusal(
-                        ErrorCode.LIMIT_EXCEEDED,
-                        names.size() + " names of topics are more than " + MOST_NAMES,
-                        "ask for all topics instead, by naming none"));
-    }
-
-    private ClusterStatus describe(MetadataImage image, List<String> names) {
-        Collection<String> asked = names.isEmpty() ? image.topics().keySet() : names;
-        return new ClusterStatus(
-                clusterId,
-                nodeId,
-                metadata.leaderId(),
-                image.version(),
-                image.nodes().values().stream()
-                        .map(node -> new ClusterStatus.MemberNode(
-                                node, image.membership().state(node.nodeId())))
-                        .toList(),
-                founders.stream()
-                        .filter(founder -> image.node(founder.nodeId()).isEmpty()
-                                && !image.membership().removed().containsKey(founder.nodeId()))
-                        .toList(),
-                asked.stream()
-                        .map(name -> new ClusterStatus.NamedTopic(name, describe(image, name)))
-                        .toList(),
-                ReplicaMoveStatus.underWay(image));
-    }
-
-    private Answer<TopicStatus> describe(MetadataImage image, String name) {
-        return image.topic(name)
-                .map(topic -> Answer.of(describer.describe(image, topic)))
-                .orElseGet(() -> Answer.refused(
-                        TopicRules.unknownTopic(name, image.topics().keySet())));
+    /** @param image the image that has the topic */
+    TopicInfo describe(MetadataImage image, RegisteredTopic topic) {
+        TopicInfo.Builder info = TopicInfo.newBuilder()
+                .setName(topic.name())
+                .setTopicId(ByteStrings.of(topic.id()))
+                .setReplicationFactor(topic.replicationFactor())
+                .putAllConfigs(topic.configs())
+                .putAllEffectiveConfigs(topic.effectiveConfigs(topicDefaults))
+                .setMetadataVersion(image.version())
+                .setCreatedAtMs(topic.createdAtMs());
+        for (int index = 0; index < topic.partitions().size(); index++) {
+            var partition = info.addPartitionsBuilder()
+                    .setPartition(index)
+                    .addAllReplicas(topic.partitions().get(index).replicas());
+            leaders.find(topic.partitionId(index))
+                    .ifPresent(leader -> partition.setLeaderId(leader.nodeId()).setLeaderEpoch(leader.epoch()));
+        }
+        return info.build();
     }
 }

@@ -2,10 +2,15 @@ package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.liveness.PeerHealth;
+import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.LocalPartitions;
+import io.raftlog.format.Format;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
+import io.raftlog.partition.PartitionReplica;
+import io.raftlog.protocol.v1.GetNodeStatusResponse;
+import io.raftlog.protocol.v1.ReplicaStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -16,12 +21,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Describes this node, also while it starts or stops.
+ * Describes this node and its replicas.
  *
  * <p>Thread-safe.
  */
 public final class NodeStatusHandler {
-    /** The part that does not change while the node runs. */
+    /** The part of the status that does not change while the node runs. */
     public record Identity(int nodeId, String clusterId, String version, long pid) {}
 
     private final Identity identity;
@@ -54,27 +59,63 @@ public final class NodeStatusHandler {
         this.startedAt = clock.instant();
     }
 
-    public LocalNodeStatus handle() {
-        return new LocalNodeStatus(
-                identity.nodeId(),
-                identity.clusterId(),
-                identity.version(),
-                Duration.between(startedAt, clock.instant()),
-                identity.pid(),
-                ready.getAsBoolean(),
-                metadata.leaderId(),
-                partitions.all().stream()
-                        .sorted(Comparator.comparing((LocalPartition partition) ->
-                                        partition.id().topicId())
-                                .thenComparing(partition -> partition.id().partition()))
-                        .flatMap(partition ->
-                                partition
-                                        .status()
-                                        .map(status -> new LocalNodeStatus.Replica(partition.id(), status))
-                                        .stream())
-                        .toList(),
-                notices.get(),
-                peers.get(),
-                quarantined.get());
+    public GetNodeStatusResponse handle() {
+        var response = GetNodeStatusResponse.newBuilder()
+                .setNodeId(identity.nodeId())
+                .setClusterId(identity.clusterId())
+                .setVersion(identity.version())
+                .setUptimeMs(Duration.between(startedAt, clock.instant()).toMillis())
+                .setPid(identity.pid())
+                .setReady(ready.getAsBoolean())
+                .setMetadataLeaderId(metadata.leaderId())
+                .setClusterLevel(metadata.image().level())
+                .setNewestLevel(Format.NEWEST_LEVEL)
+                .setMaxHeapBytes(Runtime.getRuntime().maxMemory())
+                .setJavaVersion(System.getProperty("java.version"));
+        partitions.all().stream()
+                .sorted(Comparator.comparing(
+                        LocalPartition::id,
+                        Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition)))
+                .forEach(partition ->
+                        partition.status().ifPresent(status -> response.addReplicas(replica(partition.id(), status))));
+        for (StatusNotice notice : notices.get()) {
+            response.addNoticesBuilder()
+                    .setCode(notice.code().id())
+                    .setMessage(notice.message())
+                    .setHint(notice.hint())
+                    .setOver(notice.over());
+        }
+        for (PeerHealth peer : peers.get()) {
+            response.addPeersBuilder()
+                    .setNodeId(peer.nodeId())
+                    .setSuspected(peer.state() == PeerHealth.State.SUSPECTED)
+                    .setQuietMs(peer.quietMs())
+                    .setReason(peer.reason());
+        }
+        quarantined
+                .get()
+                .forEach((partition, reason) -> response.addQuarantinedBuilder()
+                        .setPartition(Protos.partitionId(partition))
+                        .setReason(reason));
+        return response.build();
+    }
+
+    private static ReplicaStatus.Builder replica(PartitionId id, PartitionReplica.Status status) {
+        var replica = ReplicaStatus.newBuilder()
+                .setPartition(Protos.partitionId(id))
+                .setLeader(status.leader())
+                .setWritable(status.writable())
+                .setLeaderId(status.leaderId())
+                .setLeaderEpoch(status.leaderEpoch())
+                .setLogStartOffset(status.logStartOffset())
+                .setHighWatermark(status.highWatermark())
+                .setLogEndOffset(status.logEndOffset())
+                .setSizeBytes(status.sizeBytes());
+        status.followers()
+                .forEach(follower -> replica.addFollowersBuilder()
+                        .setNodeId(follower.nodeId())
+                        .setEntriesBehind(follower.entriesBehind())
+                        .setLastContactMs(follower.lastContactMs()));
+        return replica;
     }
 }

@@ -1,5 +1,6 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.cluster.PartitionLeaders;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;
@@ -27,8 +28,6 @@ import java.util.stream.IntStream;
  * <p>Thread-safe.
  */
 public final class PendingAppends {
-    /** There is no event for "the leader is suspected", so this is checked at intervals. */
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(50);
 
     /**
      * After a wait that ended without a leader, batches of that partition are refused at once for so long. A producer
@@ -44,7 +43,8 @@ public final class PendingAppends {
 
     private final Routing routing;
     private final ByteBudget inFlight;
-    private final int mostLooks;
+    private final PartitionLeaders leaders;
+    private final Duration timeout;
     private final RequestTimer timer;
     private final Executor executor;
     private final Set<PartitionId> waitedForInVain = ConcurrentHashMap.newKeySet();
@@ -54,14 +54,20 @@ public final class PendingAppends {
 
     /**
      * @param inFlight once half of it is used, nothing waits, so that partitions with a leader still get their share
-     * @param patience how long the first batches wait at most; those behind them do not wait longer
+     * @param timeout how long the first batches wait at most; those behind them do not wait longer
      * @param executor continues with batches that waited
      */
     public PendingAppends(
-            Routing routing, ByteBudget inFlight, Duration patience, RequestTimer timer, Executor executor) {
+            Routing routing,
+            PartitionLeaders leaders,
+            ByteBudget inFlight,
+            Duration timeout,
+            RequestTimer timer,
+            Executor executor) {
         this.routing = routing;
         this.inFlight = inFlight;
-        this.mostLooks = (int) patience.dividedBy(LOOK_AGAIN);
+        this.leaders = leaders;
+        this.timeout = timeout;
         this.timer = timer;
         this.executor = executor;
     }
@@ -87,7 +93,7 @@ public final class PendingAppends {
         }
         List<CompletableFuture<AppendResult>> results = append.to(partition, batches);
         return allFoundNoLeader(results) && !waitedForInVain.contains(partition.id()) && mayWait(partition)
-                ? appendInTurn(partition, batches, append, awaitLeader(partition, mostLooks))
+                ? appendInTurn(partition, batches, append, awaitLeader(partition))
                 : results;
     }
 
@@ -119,25 +125,13 @@ public final class PendingAppends {
     }
 
     /** Completes when the partition has a leader, or when its batches may wait no longer. */
-    private CompletableFuture<Void> awaitLeader(LocalPartition partition, int looksLeft) {
-        if (isWritable(partition) || !mayWait(partition)) {
-            return CompletableFuture.completedFuture(null);
-        }
-        if (looksLeft == 0) {
-            if (waitedForInVain.add(partition.id())) {
-                timer.after(NO_PATIENCE, () -> waitedForInVain.remove(partition.id()));
-            }
-            return CompletableFuture.completedFuture(null);
-        }
-        CompletableFuture<Void> news = partition.leadershipChange();
-        RequestTimer.Alarm alarm = timer.after(LOOK_AGAIN, () -> news.cancel(false));
-        return news.handleAsync(
-                        (told, cancelled) -> {
-                            alarm.cancel();
-                            return awaitLeader(partition, looksLeft - 1);
-                        },
-                        executor)
-                .thenCompose(next -> next);
+    private CompletableFuture<Void> awaitLeader(LocalPartition partition) {
+        return leaders.await(partition, () -> isWritable(partition) || !mayWait(partition), timeout)
+                .thenAccept(inTime -> {
+                    if (!inTime && waitedForInVain.add(partition.id())) {
+                        timer.after(NO_PATIENCE, () -> waitedForInVain.remove(partition.id()));
+                    }
+                });
     }
 
     private static boolean allFoundNoLeader(List<CompletableFuture<AppendResult>> results) {

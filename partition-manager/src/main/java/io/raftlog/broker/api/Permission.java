@@ -1,6 +1,9 @@
 package io.raftlog.broker.api;
 
+import java.util.Collection;
+import java.util.List;
 import java.util.UUID;
+import java.util.function.Function;
 
 /**
  * An operation on a resource, as in Kafka's ACLs (KIP-11).
@@ -8,7 +11,7 @@ import java.util.UUID;
  * <p>Immutable.
  */
 public record Permission(Operation operation, Resource resource) {
-    /** The name of all resources of a type. A request that lists them names this one. */
+    /** Stands for at least one resource of a type. It is used for requests that list resources or name none. */
     public static final String ANY = "*";
 
     /** Each operation creates its permissions: {@code READ.group("billing")}. */
@@ -34,6 +37,15 @@ public record Permission(Operation operation, Resource resource) {
 
         public Permission topic(UUID id) {
             return new Permission(this, new Resource.TopicId(id));
+        }
+
+        /** One permission for each entry of a request; {@link #ANY} topic if there is none. */
+        public <T> List<Permission> topics(Collection<T> entries, Function<T, Resource> topic) {
+            return entries.isEmpty()
+                    ? List.of(topic(ANY))
+                    : entries.stream()
+                            .map(entry -> new Permission(this, topic.apply(entry)))
+                            .toList();
         }
 
         public Permission group(String id) {

@@ -1,10 +1,12 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.cluster.ProducerIds;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
-import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.runtime.NodeMeter;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;
+import io.raftlog.partition.AppendResult.Appended;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.protocol.ErrorCode;
@@ -20,144 +22,184 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Appends record batches. Everything that can be wrong with a batch is checked before it is proposed.
+ * Appends record batches. Every batch is validated before it is proposed.
  *
- * <p>Thread-safe. Batches passed by one thread are appended to their partition in that order.
+ * <p>Thread-safe. Batches that one thread passes are appended to their partition in that order.
  */
 public final class ProduceHandler {
-    private static final int MOST_COPIES = 1000;
+    private static final int MAX_COPIES = 1000;
 
-    /** The transactions that producers have open. */
+    /** The first cluster level at which every node accepts batches with offset gaps. */
+    private static final int COPIES_LEVEL = 2;
+
+    /** The open transactions of producers. */
     @FunctionalInterface
     public interface OpenTransactions {
         /**
-         * The number of the producer's transaction, see {@link io.raftlog.partition.TransactionPart}; refused if it has none
-         * that includes the partition.
+         * The number of the producer's transaction, see {@link io.raftlog.partition.TransactionPart}. Fails if the
+         * producer has no open transaction that includes the partition.
          */
-        CompletableFuture<Answer<Long>> number(long producerId, short producerEpoch, PartitionId partition);
+        CompletableFuture<Long> number(long producerId, short producerEpoch, PartitionId partition);
+    }
+
+    private enum Origin {
+        PRODUCER,
+        COPY
+    }
+
+    /**
+     * A validated batch, or the reason for its refusal.
+     *
+     * @param badTimestamp a refusal that depends on the clock; the batch may be the retry of one that was appended
+     */
+    private record Admission(ByteBuffer batch, Optional<Refusal> refusal, Optional<Refusal> badTimestamp) {
+        int bytes() {
+            return batch.remaining();
+        }
+
+        boolean isAdmitted() {
+            return refusal.isEmpty();
+        }
     }
 
     private final Routing routing;
     private final ByteBudget inFlight;
     private final InFlightLimit limit;
-    private final ServingGate gate;
-    private final Supplier<Optional<Refusal>> full;
+    private final Supplier<Optional<Refusal>> diskFull;
     private final BatchValidation validation;
     private final PendingAppends appends;
     private final OpenTransactions transactions;
+    private final ProducerIds producerIds;
     private final ClusterClock clock;
     private final NodeMeter meter;
 
     /**
-     * @param inFlight bytes of batches that are not yet answered, over all partitions; its capacity limits those of
-     *     raftlog's own clients
-     * @param full why this node refuses new records although it leads; empty if it takes them
+     * @param inFlight counts the bytes of all unacknowledged batches; its capacity limits those of raftlog's own clients
+     * @param diskFull empty while this node has space for new records
      */
     public ProduceHandler(
             Routing routing,
             ByteBudget inFlight,
-            ServingGate gate,
-            Supplier<Optional<Refusal>> full,
+            Supplier<Optional<Refusal>> diskFull,
             BatchValidation validation,
             PendingAppends appends,
             OpenTransactions transactions,
+            ProducerIds producerIds,
             ClusterClock clock,
             NodeMeter meter) {
         this.routing = routing;
         this.inFlight = inFlight;
         this.limit = new InFlightLimit(inFlight.capacity());
-        this.gate = gate;
-        this.full = full;
+        this.diskFull = diskFull;
         this.validation = validation;
         this.appends = appends;
         this.transactions = transactions;
+        this.producerIds = producerIds;
         this.clock = clock;
         this.meter = meter;
     }
 
-    /**
-     * Appends batches of raftlog's own producers, which have sequence numbers. All are refused as BUSY if too much is in
-     * flight.
-     *
-     * @param batches each exactly one batch, which must not change until its future completes
-     * @return a future for each; one may be refused and another appended
-     */
-    public List<CompletableFuture<Answer<AppendResult.Appended>>> handle(PartitionId id, List<ByteBuffer> batches) {
-        return withinLimit(id, batches, () -> handle(id, batches, new AppendOrder()));
+    /** Allocates the id for a new idempotent producer. */
+    public CompletableFuture<Long> initProducer() {
+        return producerIds.next();
     }
 
     /**
-     * As {@link #handle(PartitionId, List)}, for producers that may have no sequence numbers. No batch is refused for lack
-     * of room: the caller limits what is in flight, by not reading more.
+     * Appends batches of raftlog's own producers, which have sequence numbers. All fail with BUSY if too many bytes are
+     * in flight.
      *
-     * @param order of the connection from which the batches come
+     * @param batches each buffer holds exactly one batch, and must not change until its future completes
+     * @return a future for each batch; they succeed or fail independently
      */
-    public List<CompletableFuture<Answer<AppendResult.Appended>>> handle(
-            PartitionId id, List<ByteBuffer> batches, AppendOrder order) {
-        // Sequence numbers keep the order by themselves, and a fence would only delay the retries.
-        AppendOrder fences = batches.stream().allMatch(batch -> matches(batch, header -> header.producerId() >= 0))
+    public List<CompletableFuture<Appended>> append(PartitionId id, List<ByteBuffer> batches) {
+        return withinLimit(id, batches, () -> append(id, batches, new AppendOrder()));
+    }
+
+    /**
+     * As {@link #append(PartitionId, List)}, for producers that may have no sequence numbers. No batch fails with BUSY:
+     * the caller applies back-pressure by not reading from the connection.
+     *
+     * @param order belongs to the connection from which the batches come
+     */
+    public List<CompletableFuture<Appended>> append(PartitionId id, List<ByteBuffer> batches, AppendOrder order) {
+        AppendOrder fences = fencesFor(batches, order);
+        return batches.stream().anyMatch(batch -> matches(batch, RecordBatch::isTransactional))
+                ? batches.stream()
+                        .map(batch -> appendInTransaction(id, batch, fences))
+                        .toList()
+                : validateAndAppend(id, batches, LocalPartition::append, Origin.PRODUCER, fences);
+    }
+
+    /** Fails batches that the {@link Api} has refused, and keeps later ones of their connection from overtaking them. */
+    public List<CompletableFuture<Appended>> refuse(
+            PartitionId id, List<ByteBuffer> batches, AppendOrder order, Refusal refusal) {
+        return failAll(id, batches, fencesFor(batches, order), new RequestException(refusal).toFuture());
+    }
+
+    /** Makes a partition accept the next batch of a producer that it does not know, whatever its sequence number. */
+    public void allowResumption(PartitionId id, long producerId) {
+        routing.find(id).ifPresent(partition -> partition.allowResumption(producerId));
+    }
+
+    /**
+     * Appends copies of batches from another log, with their timestamps and offset gaps. All must be of one producer.
+     * A retry appends no batch twice.
+     *
+     * @return the offset after the last batch, or the first failure; batches before the failed one may be appended
+     */
+    public CompletableFuture<Long> copy(PartitionId id, List<ByteBuffer> batches) {
+        if (batches.isEmpty() || batches.size() > MAX_COPIES) {
+            return RequestException.invalid(batches.size() + " batches in one request, not 1 to " + MAX_COPIES)
+                    .toFuture();
+        }
+        int level = routing.image().level();
+        if (level < COPIES_LEVEL) {
+            return new RequestException(
+                            ErrorCode.LEVEL_TOO_LOW,
+                            "the cluster is at level " + level + ", and copies of records need level " + COPIES_LEVEL,
+                            "finish the upgrade first: raftlog cluster upgrade")
+                    .toFuture();
+        }
+        List<CompletableFuture<Appended>> results = withinLimit(
+                id,
+                batches,
+                () -> validateAndAppend(id, batches, LocalPartition::append, Origin.COPY, new AppendOrder()));
+        int last = results.size() - 1;
+        return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
+                .handle((done, anyFailure) -> {
+                    results.subList(0, last).forEach(ProduceHandler::requireCopied);
+                    return results.get(last).join().baseOffset()
+                            + RecordBatch.of(batches.get(last)).offsets();
+                });
+    }
+
+    /** A partition remembers only the newest batches of a producer, so older ones of a retry count as appended. */
+    private static void requireCopied(CompletableFuture<Appended> result) {
+        try {
+            result.join();
+        } catch (CompletionException e) {
+            if (RequestException.unwrap(e).code() != ErrorCode.DUPLICATE_TOO_OLD) {
+                throw e;
+            }
+        }
+    }
+
+    /** The bytes of all unacknowledged batches. */
+    public long inFlightBytes() {
+        return inFlight.taken();
+    }
+
+    /** Sequence numbers keep the order by themselves, and a fence would only delay the retries. */
+    private static AppendOrder fencesFor(List<ByteBuffer> batches, AppendOrder order) {
+        return batches.stream().allMatch(batch -> matches(batch, header -> header.producerId() >= 0))
                 ? new AppendOrder()
                 : order;
-        return batches.stream().anyMatch(batch -> matches(batch, RecordBatch::isTransactional))
-                // One by one: each belongs to a transaction that its producer has open at this moment.
-                ? batches.stream().map(batch -> handle(id, batch, fences)).toList()
-                : handle(id, batches, LocalPartition::append, Origin.PRODUCER, fences);
-    }
-
-    private List<CompletableFuture<Answer<AppendResult.Appended>>> withinLimit(
-            PartitionId id,
-            List<ByteBuffer> batches,
-            Supplier<List<CompletableFuture<Answer<AppendResult.Appended>>>> append) {
-        long bytes = batches.stream().mapToLong(ByteBuffer::remaining).sum();
-        Optional<Refusal> busy = limit.tryAcquire(id, bytes);
-        if (busy.isPresent()) {
-            return Collections.nCopies(batches.size(), CompletableFuture.completedFuture(Answer.refused(busy.get())));
-        }
-        List<CompletableFuture<Answer<AppendResult.Appended>>> answers = List.of();
-        try {
-            answers = append.get();
-            return answers;
-        } finally {
-            CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-                    .whenComplete((done, failure) -> limit.release(id, bytes));
-        }
-    }
-
-    /**
-     * Appends copies of batches from another log as they are: with their timestamps, and with gaps where records were
-     * removed. All must be of one producer. If this is repeated, no batch is appended twice.
-     *
-     * @return the offset after the last batch, or the first refusal; batches before the refused one may be appended
-     */
-    public CompletableFuture<Answer<Long>> copy(PartitionId id, List<ByteBuffer> batches) {
-        if (batches.isEmpty() || batches.size() > MOST_COPIES) {
-            return CompletableFuture.completedFuture(Answer.refused(
-                    ErrorCode.INVALID_REQUEST,
-                    batches.size() + " batches in one request, not 1 to " + MOST_COPIES,
-                    ""));
-        }
-        List<CompletableFuture<Answer<AppendResult.Appended>>> answers = withinLimit(
-                id, batches, () -> handle(id, batches, LocalPartition::append, Origin.COPY, new AppendOrder()));
-        return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-                .thenApply(done -> {
-                    int last = answers.size() - 1;
-                    for (int i = 0; i <= last; i++) {
-                        // Of a repeated request, the partition remembers only the newest batches.
-                        if (answers.get(i).join() instanceof Answer.Refused<AppendResult.Appended> refused
-                                && (i == last || refused.refusal().code() != ErrorCode.DUPLICATE_TOO_OLD)) {
-                            return refused.as();
-                        }
-                    }
-                    var appended = (Answer.Given<AppendResult.Appended>)
-                            answers.get(last).join();
-                    return Answer.of(appended.value().baseOffset()
-                            + RecordBatch.of(batches.get(last)).offsets());
-                });
     }
 
     private static boolean matches(ByteBuffer batch, Predicate<RecordBatch> header) {
@@ -168,57 +210,71 @@ public final class ProduceHandler {
         }
     }
 
-    private CompletableFuture<Answer<AppendResult.Appended>> handle(
-            PartitionId id, ByteBuffer bytes, AppendOrder order) {
+    private static List<CompletableFuture<Appended>> failAll(
+            PartitionId id, List<ByteBuffer> batches, AppendOrder order, CompletableFuture<Appended> failure) {
+        return order.append(id, batches.size(), () -> Collections.nCopies(batches.size(), failure));
+    }
+
+    private List<CompletableFuture<Appended>> withinLimit(
+            PartitionId id, List<ByteBuffer> batches, Supplier<List<CompletableFuture<Appended>>> append) {
+        long bytes = batches.stream().mapToLong(ByteBuffer::remaining).sum();
+        Optional<Refusal> busy = limit.tryAcquire(id, bytes);
+        if (busy.isPresent()) {
+            return Collections.nCopies(batches.size(), new RequestException(busy.get()).toFuture());
+        }
+        List<CompletableFuture<Appended>> results = List.of();
+        try {
+            results = append.get();
+            return results;
+        } finally {
+            CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
+                    .whenComplete((done, failure) -> limit.release(id, bytes));
+        }
+    }
+
+    /** Appends one batch. A transactional batch belongs to the transaction that its producer has open now. */
+    private CompletableFuture<Appended> appendInTransaction(PartitionId id, ByteBuffer bytes, AppendOrder order) {
         if (!matches(bytes, RecordBatch::isTransactional)) {
-            return handle(id, List.of(bytes), LocalPartition::append, Origin.PRODUCER, order)
+            return validateAndAppend(id, List.of(bytes), LocalPartition::append, Origin.PRODUCER, order)
                     .get(0);
         }
-        RecordBatch batch = RecordBatch.of(bytes);
+        RecordBatch header = RecordBatch.of(bytes);
         return transactions
-                .number(batch.producerId(), batch.producerEpoch(), id)
-                .thenCompose(number -> number instanceof Answer.Refused<Long> refused
-                        ? CompletableFuture.completedFuture(refused.as())
-                        : handle(id, bytes, ((Answer.Given<Long>) number).value(), order));
+                .number(header.producerId(), header.producerEpoch(), id)
+                .thenCompose(number -> {
+                    PendingAppends.Append append = (partition, batches) -> batches.stream()
+                            .map(batch -> partition.append(batch, number))
+                            .toList();
+                    return validateAndAppend(id, List.of(bytes), append, Origin.PRODUCER, order)
+                            .get(0);
+                });
     }
 
-    private CompletableFuture<Answer<AppendResult.Appended>> handle(
-            PartitionId id, ByteBuffer batch, long number, AppendOrder order) {
-        return handle(
-                        id,
-                        List.of(batch),
-                        (partition, batches) -> batches.stream()
-                                .map(one -> partition.append(one, number))
-                                .toList(),
-                        Origin.PRODUCER,
-                        order)
-                .get(0);
-    }
-
-    private List<CompletableFuture<Answer<AppendResult.Appended>>> handle(
+    private List<CompletableFuture<Appended>> validateAndAppend(
             PartitionId id, List<ByteBuffer> batches, PendingAppends.Append append, Origin origin, AppendOrder order) {
-        Optional<Refusal> closed =
-                gate.refusal().or(() -> origin == Origin.COPY ? routing.upgrading() : Optional.empty());
         LocalPartition partition = routing.find(id).orElse(null);
-        if (closed.isPresent() || partition == null) {
-            CompletableFuture<Answer<AppendResult.Appended>> refused = closed.isPresent()
-                    ? CompletableFuture.completedFuture(Answer.refused(closed.get()))
-                    : routing.notHere(id);
-            return order.append(id, batches.size(), () -> Collections.nCopies(batches.size(), refused));
+        if (partition == null) {
+            return failAll(id, batches, order, routing.noReplica(id).thenCompose(RequestException::toFuture));
         }
-        Optional<Refusal> noSpace = full.get().filter(refusal -> leads(partition));
-        // By the cluster's clock: a wrong clock of this node must not make it refuse all records.
-        BatchRules rules = routing.topic(id)
+        // A follower refuses with NOT_LEADER instead, because the leader's disk may have space.
+        Optional<Refusal> noSpace = diskFull.get()
+                .filter(refusal -> partition
+                        .status()
+                        .filter(PartitionReplica.Status::leader)
+                        .isPresent());
+        // Use cluster time, so that a wrong clock on this node cannot make it refuse all records.
+        BatchRules rules = routing.image()
+                .topic(id.topicId())
                 .map(topic -> topic.batchRules(clock.millis(), clock.laterMillis()))
                 .orElseGet(() -> BatchRules.upTo(RecordBatch.MAX_BYTES));
-        boolean stamped = origin != Origin.COPY && rules.logAppendTime();
-        BatchValidation.Next<Answer<AppendResult.Appended>> next = (sent, results) -> order.append(
+        boolean logAppendTime = origin != Origin.COPY && rules.logAppendTime();
+        BatchValidation.Next<Appended> next = (sent, results) -> order.append(
                 id,
                 sent.size(),
-                () -> append(
+                () -> propose(
                         partition,
                         IntStream.range(0, sent.size())
-                                .mapToObj(i -> admit(sent.get(i), results.get(i), noSpace, stamped))
+                                .mapToObj(i -> admit(sent.get(i), results.get(i), noSpace, logAppendTime))
                                 .toList(),
                         append));
         return origin == Origin.COPY
@@ -226,58 +282,28 @@ public final class ProduceHandler {
                 : order.track(id, validation.validate(id, batches, rules, next));
     }
 
-    /** Bytes of batches that are not yet answered. */
-    public long inFlightBytes() {
-        return inFlight.taken();
-    }
-
-    private enum Origin {
-        PRODUCER,
-        COPY
-    }
-
-    /**
-     * A batch that is appended, or the reason for its refusal.
-     *
-     * @param untimely why it cannot be appended now; an earlier attempt may have succeeded all the same
-     */
-    private record Admission(ByteBuffer batch, Optional<Refusal> refusal, Optional<Refusal> untimely) {
-        int bytes() {
-            return batch.remaining();
-        }
-
-        boolean isLetIn() {
-            return refusal.isEmpty() && untimely.isEmpty();
-        }
-    }
-
-    /** Counts each admitted batch as in flight. */
-    private Admission admit(ByteBuffer sent, Result result, Optional<Refusal> noSpace, boolean stamped) {
-        Optional<Refusal> untimely = result.refusal().filter(why -> why.code() == ErrorCode.INVALID_TIMESTAMP);
+    /** Counts an admitted batch as in flight. */
+    private Admission admit(ByteBuffer sent, Result result, Optional<Refusal> noSpace, boolean logAppendTime) {
+        Optional<Refusal> badTimestamp = result.refusal().filter(why -> why.code() == ErrorCode.INVALID_TIMESTAMP);
         Optional<Refusal> refusal = result.refusal().or(() -> noSpace);
         ByteBuffer batch = result instanceof Valid valid ? valid.batch() : sent;
         if (refusal.isEmpty()) {
             inFlight.take(batch.remaining());
         }
         return new Admission(
-                stamped && refusal.isEmpty() ? RecordBatch.of(batch).withLogAppendTime(clock.millis()) : batch,
+                logAppendTime && refusal.isEmpty() ? RecordBatch.of(batch).withLogAppendTime(clock.millis()) : batch,
                 refusal,
-                untimely);
+                badTimestamp);
     }
 
-    /** A replica that does not lead refuses with NOT_LEADER instead: the leader's disk may have space. */
-    private static boolean leads(LocalPartition partition) {
-        return partition.status().filter(PartitionReplica.Status::leader).isPresent();
-    }
-
-    private List<CompletableFuture<Answer<AppendResult.Appended>>> append(
+    private List<CompletableFuture<Appended>> propose(
             LocalPartition partition, List<Admission> admissions, PendingAppends.Append append) {
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         List<Admission> admitted =
-                admissions.stream().filter(Admission::isLetIn).toList();
-        Iterator<CompletableFuture<AppendResult>> appended;
+                admissions.stream().filter(Admission::isAdmitted).toList();
+        Iterator<CompletableFuture<AppendResult>> results;
         try {
-            appended = appends.append(
+            results = appends.append(
                             partition, admitted.stream().map(Admission::batch).toList(), append)
                     .iterator();
         } catch (RuntimeException e) {
@@ -285,41 +311,31 @@ public final class ProduceHandler {
             throw e;
         }
         return admissions.stream()
-                .map(admission -> admission.isLetIn()
-                        ? settled(partition, admission, begun, appended.next())
+                .map(admission -> admission.isAdmitted()
+                        ? onCompletion(partition, admission, startNanos, results.next())
                         : refused(partition, admission))
                 .toList();
     }
 
-    private CompletableFuture<Answer<AppendResult.Appended>> refused(LocalPartition partition, Admission admission) {
+    private CompletableFuture<Appended> refused(LocalPartition partition, Admission admission) {
         return admission
-                .untimely()
-                .map(refusal ->
-                        partition.refuse(admission.batch(), refusal).thenApply(result -> answer(partition, result)))
-                .orElseGet(() -> CompletableFuture.completedFuture(
-                        Answer.refused(admission.refusal().orElseThrow())));
+                .badTimestamp()
+                .map(refusal -> partition
+                        .refuse(admission.batch(), refusal)
+                        .thenApply(result -> routing.appended(partition, result)))
+                .orElseGet(() -> new RequestException(admission.refusal().orElseThrow()).toFuture());
     }
 
-    private CompletableFuture<Answer<AppendResult.Appended>> settled(
-            LocalPartition partition, Admission admission, long begun, CompletableFuture<AppendResult> appended) {
+    private CompletableFuture<Appended> onCompletion(
+            LocalPartition partition, Admission admission, long startNanos, CompletableFuture<AppendResult> appended) {
         int bytes = admission.bytes();
         int records = RecordBatch.of(admission.batch()).count();
         return appended.whenComplete((result, failure) -> {
                     inFlight.giveBack(bytes);
-                    if (result instanceof AppendResult.Appended done && !done.duplicate()) {
-                        meter.appended(partition.id(), bytes, records, System.nanoTime() - begun);
+                    if (result instanceof Appended done && !done.duplicate()) {
+                        meter.appended(partition.id(), bytes, records, System.nanoTime() - startNanos);
                     }
                 })
-                .thenApply(result -> answer(partition, result));
-    }
-
-    private Answer<AppendResult.Appended> answer(LocalPartition partition, AppendResult result) {
-        if (result instanceof AppendResult.Appended done) {
-            return Answer.of(done);
-        }
-        if (result instanceof AppendResult.Refused refused) {
-            return routing.refused(partition, refused.refusal());
-        }
-        throw new AssertionError(result);
+                .thenApply(result -> routing.appended(partition, result));
     }
 }

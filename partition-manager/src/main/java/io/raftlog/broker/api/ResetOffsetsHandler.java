@@ -7,7 +7,6 @@ import io.raftlog.broker.group.GroupOffsets;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.GroupOffsets.PastReset;
 import io.raftlog.broker.group.LeaderQueries;
-import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
@@ -104,7 +103,6 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
                         topics,
                         1,
                         selected -> metadata.topic(selected.getTopic())
-                                .thenApply(Answer::orThrow)
                                 .thenApply(topic -> select(offsets, topic, selected.getPartitionsList())))
                 .thenApply(byTopic -> byTopic.stream().flatMap(List::stream).toList());
     }
@@ -150,7 +148,6 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
                 CompletableFuture.completedFuture(position + Math.min(request.getShiftBy(), Long.MAX_VALUE - position));
             case TIMESTAMP ->
                 leaders.offset(from.partition(), new OffsetPosition.AtTime(request.getTimestamp()))
-                        .thenApply(Answer::orThrow)
                         .thenApply(found -> found.offset() < 0 ? log.end() : found.offset());
             case TARGET_NOT_SET -> throw new AssertionError(request);
         };

@@ -1,6 +1,13 @@
 /**
- * One handler for each request, independent of the protocol it came by. What a request needs of the node is behind
- * small interfaces: {@link io.raftlog.broker.storage.LocalPartitions}, {@link io.raftlog.broker.cluster.MetadataGroup}.
+ * The requests that a node serves, independent of their protocol.
+ *
+ * <pre>
+ *  listener ─► Api.call(endpoint, caller, request) ─► Authorizer ─► ServingGate ─► handler
+ *                 └─► request metrics
+ * </pre>
+ *
+ * Handlers check neither permissions nor readiness. They report a failure as a {@link
+ * io.raftlog.broker.runtime.RequestException}. Administrative handlers take and return the protobuf messages.
  */
 @NullMarked
 package io.raftlog.broker.api;

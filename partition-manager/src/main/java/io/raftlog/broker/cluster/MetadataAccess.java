@@ -1,6 +1,6 @@
 package io.raftlog.broker.cluster;
 
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.Commands;
@@ -15,6 +15,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.raft.ProposalRejectedException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -23,14 +24,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Reads and changes the metadata for request handlers. A change is answered with its real outcome, and a read can be
- * linearizable.
+ * Reads and changes the metadata for request handlers. Futures fail with a {@link RequestException} whose code says
+ * whether a change may have taken effect.
  *
  * <p>Thread-safe.
  */
 public final class MetadataAccess {
-    private static final Duration BETWEEN_BARRIERS = Duration.ofMillis(200);
-    private static final String SEE_NODES = "see which nodes run: raftlog cluster health";
+    private static final Duration BARRIER_INTERVAL = Duration.ofMillis(200);
+    private static final String HEALTH_HINT = "see which nodes run: raftlog cluster health";
 
     private final MetadataGroup group;
     private final LatestMetadata images;
@@ -50,32 +51,46 @@ public final class MetadataAccess {
                         .thenCompose(this::applied)
                         .thenApply(image -> null),
                 timer,
-                BETWEEN_BARRIERS);
+                BARRIER_INTERVAL);
     }
 
+    /** This node's copy, which may be behind. */
     public MetadataImage image() {
         return images.latest();
     }
 
+    /** The leader of the metadata group; 0 if unknown. */
     public int leaderId() {
         return group.leaderId();
     }
 
-    /** An image with everything that was committed when this was called. Concurrent callers share one barrier entry. */
-    public CompletableFuture<MetadataImage> caughtUp() {
-        return catchUp.next().thenApplyAsync(done -> images.latest(), executor);
+    /** An image with everything that was committed before this call. Concurrent callers share one barrier entry. */
+    public CompletableFuture<MetadataImage> freshImage() {
+        return freshImage("nothing was changed, and");
     }
 
-    /** {@link #caughtUp()}, or the reason why it failed. */
-    public CompletableFuture<Answer<MetadataImage>> freshImage() {
-        return caughtUp()
-                .handle((image, failure) -> image == null
-                        ? Answer.refused(unavailable("nothing was changed, and", failure))
-                        : Answer.of(image));
+    private CompletableFuture<MetadataImage> freshImage(String errorPrefix) {
+        return catchUp.next()
+                .handleAsync(
+                        (done, failure) -> {
+                            if (failure != null) {
+                                throw unavailable(errorPrefix, failure);
+                            }
+                            return image();
+                        },
+                        executor);
     }
 
-    /** Finds a topic by name. Before it counts as unknown, it is looked up again in an up-to-date image. */
-    public CompletableFuture<Answer<RegisteredTopic>> topic(String name) {
+    /** This node's copy if it has all these topics. Otherwise a fresh image, if the metadata group can be reached. */
+    public CompletableFuture<MetadataImage> imageWith(Collection<String> topics) {
+        MetadataImage image = image();
+        return image.topics().keySet().containsAll(topics)
+                ? CompletableFuture.completedFuture(image)
+                : freshImage().exceptionally(failure -> image());
+    }
+
+    /** Finds a topic by name. It is reported as unknown only if a fresh image lacks it, too. */
+    public CompletableFuture<RegisteredTopic> topic(String name) {
         return topic(
                 "topic \"" + name + "\"",
                 image -> image.topic(name),
@@ -83,95 +98,87 @@ public final class MetadataAccess {
     }
 
     /** As {@link #topic(String)}. */
-    public CompletableFuture<Answer<RegisteredTopic>> topic(UUID id) {
+    public CompletableFuture<RegisteredTopic> topic(UUID id) {
         return topic("the topic with id " + id, image -> image.topic(id), image -> TopicRules.unknownTopicId(id));
     }
 
-    private CompletableFuture<Answer<RegisteredTopic>> topic(
-            String what,
+    private CompletableFuture<RegisteredTopic> topic(
+            String description,
             Function<MetadataImage, Optional<RegisteredTopic>> find,
             Function<MetadataImage, Refusal> unknown) {
-        Optional<RegisteredTopic> known = find.apply(image());
-        if (known.isPresent()) {
-            return CompletableFuture.completedFuture(Answer.of(known.get()));
-        }
-        return caughtUp()
-                .handle((image, failure) -> image == null
-                        ? Answer.refused(unavailable(what + " is not known to this node, and", failure))
-                        : find.apply(image).map(Answer::of).orElseGet(() -> Answer.refused(unknown.apply(image))));
+        return find.apply(image())
+                .map(CompletableFuture::completedFuture)
+                .orElseGet(() -> freshImage(description + " is not known to this node, and")
+                        .thenApply(image ->
+                                find.apply(image).orElseThrow(() -> new RequestException(unknown.apply(image)))));
     }
 
-    /** The answer of the metadata group, without waiting for this node's image. */
-    public CompletableFuture<Answer<MetadataReply>> propose(Command command) {
+    /** Proposes a change, without waiting for this node's copy to show it. */
+    CompletableFuture<MetadataReply> propose(Command command) {
         return group.propose(command)
                 .handleAsync(
                         (reply, failure) -> {
-                            if (reply == null) {
-                                return Answer.refused(unavailable("the change was proposed, but", failure));
+                            if (failure != null) {
+                                throw unavailable("the change was proposed, but", failure);
                             }
-                            if (reply instanceof MetadataReply.Refused refused) {
-                                return Answer.refused(refused.refusal());
-                            }
-                            return Answer.of(reply);
+                            return accepted(reply);
                         },
                         executor);
     }
 
-    /** Proposes a change and answers once this node's own image shows it. */
-    public CompletableFuture<Answer<MetadataImage>> change(Command command) {
-        return propose(command).thenCompose(answer -> {
-            if (answer instanceof Answer.Refused<MetadataReply> refused) {
-                return CompletableFuture.completedFuture(refused.as());
-            }
-            return applied(((Answer.Given<MetadataReply>) answer).value())
-                    .handleAsync(
-                            (image, failure) -> failure == null
-                                    ? Answer.of(image)
-                                    : Answer.refused(
-                                            ErrorCode.METADATA_UNAVAILABLE,
-                                            "the change is made, but this node's copy of the metadata does not show it yet",
-                                            SEE_NODES),
-                            executor);
+    /** Proposes a change. Completes with this node's copy once that shows the change. */
+    public CompletableFuture<MetadataImage> change(Command command) {
+        return propose(command)
+                .thenCompose(reply -> applied(reply)
+                        .handleAsync(
+                                (image, failure) -> {
+                                    if (failure != null) {
+                                        throw new RequestException(
+                                                ErrorCode.METADATA_UNAVAILABLE,
+                                                "the change is made, but this node's copy of the metadata does not show it yet",
+                                                HEALTH_HINT);
+                                    }
+                                    return image;
+                                },
+                                executor));
+    }
+
+    /** @param dryRun whether to apply the command only to a private copy of a fresh image */
+    public CompletableFuture<MetadataImage> change(Command command, boolean dryRun) {
+        if (!dryRun) {
+            return change(command);
+        }
+        return freshImage().thenApply(image -> {
+            var state = new MetadataState(image);
+            accepted(state.apply(command));
+            return state.image();
         });
     }
 
-    /** Completes once this node's image shows what was answered. */
+    private static MetadataReply accepted(MetadataReply reply) {
+        if (reply instanceof MetadataReply.Refused refused) {
+            throw new RequestException(refused.refusal());
+        }
+        return reply;
+    }
+
     private CompletableFuture<MetadataImage> applied(MetadataReply reply) {
         return reply instanceof MetadataReply.Done done
                 ? images.atLeast(done.version()).orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
-                : CompletableFuture.failedFuture(new IllegalStateException("a command was answered with " + reply));
+                : CompletableFuture.failedFuture(new IllegalStateException("unexpected reply to a command: " + reply));
     }
 
-    /** What a change would result in, computed on a copy of the up-to-date state. */
-    public CompletableFuture<Answer<MetadataImage>> dryRun(Command command) {
-        return freshImage()
-                .thenApply(fresh -> fresh instanceof Answer.Given<MetadataImage> image
-                        ? tryOn(new MetadataState(image.value()), command)
-                        : fresh);
-    }
-
-    private static Answer<MetadataImage> tryOn(MetadataState state, Command command) {
-        return state.apply(command) instanceof MetadataReply.Refused refused
-                ? Answer.refused(refused.refusal())
-                : Answer.of(state.image());
-    }
-
-    private static Refusal unavailable(String what, Throwable failure) {
+    /** Only a rejected proposal is known to have had no effect, so only then may clients retry. */
+    private static RequestException unavailable(String prefix, Throwable failure) {
         Throwable cause = Futures.cause(failure);
-        if (cause instanceof ProposalRejectedException) {
-            return new Refusal(
-                    ErrorCode.NOT_READY,
-                    "the metadata group takes no proposals at the moment: " + cause.getMessage(),
-                    "try again shortly");
-        }
-        return unanswered(what, cause);
-    }
-
-    /** The change may be made, so clients must not repeat it. */
-    private static Refusal unanswered(String what, Throwable failure) {
-        return new Refusal(
-                ErrorCode.METADATA_UNAVAILABLE,
-                what + " the metadata group did not answer in time: " + Futures.cause(failure),
-                SEE_NODES);
+        return cause instanceof ProposalRejectedException
+                ? new RequestException(
+                        ErrorCode.NOT_READY,
+                        "the metadata group takes no proposals at the moment: " + cause.getMessage(),
+                        "try again shortly")
+                : new RequestException(
+                        ErrorCode.METADATA_UNAVAILABLE,
+                        prefix + " the metadata group did not answer in time: " + cause,
+                        HEALTH_HINT);
     }
 }

@@ -1,7 +1,6 @@
 package io.raftlog.broker.group;
 
 import io.raftlog.broker.cluster.OffsetPosition;
-import io.raftlog.broker.runtime.Answer;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
 import java.util.concurrent.CompletableFuture;
@@ -13,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface LeaderQueries {
     /** Offset -1 if no record is late enough. */
-    CompletableFuture<Answer<TimedOffset>> offset(PartitionId partition, OffsetPosition position);
+    CompletableFuture<TimedOffset> offset(PartitionId partition, OffsetPosition position);
 
     /** Timestamp of the first record at or after the offset; -1 if there is none. */
-    CompletableFuture<Answer<Long>> timestampAt(PartitionId partition, long offset);
+    CompletableFuture<Long> timestampAt(PartitionId partition, long offset);
 }

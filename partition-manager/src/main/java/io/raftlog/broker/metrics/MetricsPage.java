@@ -1,12 +1,13 @@
 package io.raftlog.broker.metrics;
 
-import io.raftlog.broker.api.ClusterStatus;
 import io.raftlog.broker.api.GroupHandler;
 import io.raftlog.broker.api.Handlers;
-import io.raftlog.broker.api.LocalNodeStatus;
+import io.raftlog.broker.api.ServingGate;
 import io.raftlog.broker.listener.http.HttpAnswer;
-import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.storage.DiskSpaceGuard;
+import io.raftlog.protocol.v1.GetMetadataRequest;
+import io.raftlog.protocol.v1.GetMetadataResponse;
+import io.raftlog.protocol.v1.GetNodeStatusResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -31,31 +32,33 @@ public final class MetricsPage {
     private final NodeMetrics metrics;
     private final Handlers handlers;
     private final GroupHandler groups;
+    private final ServingGate gate;
     private final DiskSpaceGuard space;
     private final Gauges gauges;
     private final GroupMeters groupMeters;
     private Asked lastAnswered = new Asked(System.nanoTime(), CompletableFuture.completedFuture(List.of()));
     private Asked asked = lastAnswered;
 
-    public MetricsPage(NodeMetrics metrics, Handlers handlers, GroupHandler groups, DiskSpaceGuard space) {
+    public MetricsPage(NodeMetrics metrics, Handlers handlers, ServingGate gate, DiskSpaceGuard space) {
         this.metrics = metrics;
         this.handlers = handlers;
-        this.groups = groups;
+        this.groups = handlers.groups();
+        this.gate = gate;
         this.space = space;
         this.gauges = new Gauges(metrics.registry());
         this.groupMeters = new GroupMeters(gauges, metrics.registry());
     }
 
     public CompletableFuture<HttpAnswer> answer() {
-        LocalNodeStatus status = handlers.nodeStatus().handle();
+        GetNodeStatusResponse status = handlers.nodeStatus().handle();
         return groups(status)
                 .thenCombine(
-                        handlers.metadata().handle(List.of()),
+                        handlers.metadata().describe(GetMetadataRequest.getDefaultInstance()),
                         (reports, cluster) -> new HttpAnswer(200, PROMETHEUS, text(status, reports, cluster)));
     }
 
-    private synchronized CompletableFuture<List<GroupReport>> groups(LocalNodeStatus status) {
-        if (status.metadataLeaderId() != status.nodeId()) {
+    private synchronized CompletableFuture<List<GroupReport>> groups(GetNodeStatusResponse status) {
+        if (status.getMetadataLeaderId() != status.getNodeId()) {
             // Another node coordinates them.
             return CompletableFuture.completedFuture(List.of());
         }
@@ -70,10 +73,11 @@ public final class MetricsPage {
                         valid ? lastAnswered.reports().join() : List.of(), PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private synchronized String text(LocalNodeStatus status, List<GroupReport> reports, Answer<ClusterStatus> cluster) {
+    private synchronized String text(
+            GetNodeStatusResponse status, List<GroupReport> reports, GetMetadataResponse cluster) {
         StatusGauges.ofNode(gauges, status);
-        if (cluster instanceof Answer.Given<ClusterStatus> given) {
-            StatusGauges.ofCluster(gauges, status, given.value());
+        if (gate.refusal().isEmpty()) {
+            StatusGauges.ofCluster(gauges, status, cluster);
         }
         groupMeters.show(reports);
         gauges.set(

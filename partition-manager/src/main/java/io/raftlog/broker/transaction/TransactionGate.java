@@ -1,7 +1,6 @@
 package io.raftlog.broker.transaction;
 
-import io.raftlog.broker.api.ProduceHandler;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.transaction.Transaction;
@@ -35,7 +34,7 @@ import java.util.stream.Collectors;
  *
  * <p>Thread-safe.
  */
-public final class TransactionGate implements ProduceHandler.OpenTransactions {
+public final class TransactionGate {
     /**
      * How long a request waits for the replica to catch up, which usually takes milliseconds. A batch that is refused after
      * this time was late, or its producer has to abort the transaction.
@@ -67,7 +66,7 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
     private final InstantSource clock;
     private final List<Waiter<?>> waiters = new CopyOnWriteArrayList<>();
     /** Completes once the writer's latest batch has passed the gate. Later batches must not overtake it. */
-    private final Map<Writer, CompletableFuture<Answer<Long>>> lastBatches = new ConcurrentHashMap<>();
+    private final Map<Writer, CompletableFuture<Long>> lastBatches = new ConcurrentHashMap<>();
     /** Partitions that are being added to transactions, or verified. */
     private final Map<Writer, CompletableFuture<TransactionReply>> enlisting = new ConcurrentHashMap<>();
 
@@ -90,23 +89,29 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
         waiters.forEach(Waiter::poll);
     }
 
-    @Override
-    public CompletableFuture<Answer<Long>> number(long producerId, short epoch, PartitionId partition) {
+    /**
+     * The number of the producer's open transaction. Fails if there is none that includes the partition. The futures for one
+     * producer and partition complete in the order of the calls.
+     */
+    public CompletableFuture<Long> number(long producerId, short epoch, PartitionId partition) {
         Writer writer = new Writer(producerId, epoch, partition);
-        CompletableFuture<Answer<Long>> before = lastBatches.get(writer);
+        CompletableFuture<Long> before = lastBatches.get(writer);
         if (before == null) {
-            Optional<Answer<Long>> known = find(writer);
+            Optional<CompletableFuture<Long>> known = find(writer);
             if (known.isPresent()) {
-                return CompletableFuture.completedFuture(known.get());
+                return known.get();
             }
         }
-        CompletableFuture<Answer<Long>> number = new CompletableFuture<>();
-        CompletableFuture<Answer<Long>> passed = (before == null
+        CompletableFuture<Long> number = new CompletableFuture<>();
+        CompletableFuture<Long> passed = (before == null
                         ? waitFor(writer)
-                        : before.thenCompose(answer -> answer instanceof Answer.Refused ? before : waitFor(writer)))
-                .thenApply(answer -> {
-                    number.complete(answer); // Appends the batch before it returns.
-                    return answer;
+                        : before.thenCompose(earlier -> waitFor(writer)))
+                .whenComplete((found, failure) -> {
+                    if (failure == null) {
+                        number.complete(found); // Appends the batch before it returns.
+                    } else {
+                        number.completeExceptionally(failure);
+                    }
                 });
         lastBatches.put(writer, passed);
         passed.whenComplete((done, failure) -> lastBatches.remove(writer, passed));
@@ -252,17 +257,18 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
     }
 
     /** In a produce response, UNKNOWN_PRODUCER would mean that the partition has lost the producer's state. */
-    private static Answer<Long> refused(TransactionReply.Refused refused) {
+    private static CompletableFuture<Long> refused(TransactionReply.Refused refused) {
         Refusal refusal = refused.refusal();
-        return Answer.refused(
-                refusal.code() == ErrorCode.UNKNOWN_PRODUCER
-                        ? Refusal.of(ErrorCode.WRONG_TRANSACTIONAL_ID, refusal.message())
-                        : refusal);
+        return new RequestException(
+                        refusal.code() == ErrorCode.UNKNOWN_PRODUCER
+                                ? Refusal.of(ErrorCode.WRONG_TRANSACTIONAL_ID, refusal.message())
+                                : refusal)
+                .toFuture();
     }
 
-    private CompletableFuture<Answer<Long>> waitFor(Writer writer) {
+    private CompletableFuture<Long> waitFor(Writer writer) {
         return waitUntil(() -> find(writer))
-                .thenApply(number -> number.orElseGet(() -> Answer.refused(notOpen(writer))));
+                .thenCompose(number -> number.orElseGet(() -> new RequestException(notOpen(writer)).toFuture()));
     }
 
     private Refusal notOpen(Writer writer) {
@@ -300,17 +306,17 @@ public final class TransactionGate implements ProduceHandler.OpenTransactions {
     }
 
     /** The number of the writer's transaction, or a refusal; empty if the replica may be lagging. */
-    private Optional<Answer<Long>> find(Writer writer) {
+    private Optional<CompletableFuture<Long>> find(Writer writer) {
         CompletableFuture<TransactionReply> enlisted = enlisting.get(writer);
         return images.transactions()
                 .ofProducer(writer.producerId())
-                .<Answer<Long>>flatMap(transaction -> transaction.epoch() > writer.epoch()
-                        ? Optional.of(Answer.refused(stale(writer, transaction)))
+                .<CompletableFuture<Long>>flatMap(transaction -> transaction.epoch() > writer.epoch()
+                        ? Optional.of(new RequestException(stale(writer, transaction)).toFuture())
                         : Optional.of(transaction)
                                 .filter(one -> one.phase() == Phase.ONGOING
                                         && one.epoch() == writer.epoch()
                                         && one.partitions().contains(writer.partition()))
-                                .map(one -> Answer.of(one.number())))
+                                .map(one -> CompletableFuture.completedFuture(one.number())))
                 .or(() -> enlisted != null && enlisted.getNow(null) instanceof TransactionReply.Refused refused
                         ? Optional.of(refused(refused))
                         : Optional.empty());

@@ -2,7 +2,6 @@ package io.raftlog.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.runtime.Answer;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
@@ -82,11 +81,10 @@ class FetchHandlerTest {
 
         first.loseLeadershipTo(2);
 
-        assertThat(waiting.join().partitions().get(0).batches())
-                .isInstanceOfSatisfying(Answer.Refused.class, refused -> {
-                    assertThat(refused.refusal().code()).isEqualTo(ErrorCode.NOT_LEADER);
-                    assertThat(refused.leader()).isPresent();
-                });
+        assertThat(waiting.join().partitions().get(0).failure()).hasValueSatisfying(refused -> {
+            assertThat(refused.refusal().code()).isEqualTo(ErrorCode.NOT_LEADER);
+            assertThat(refused.leader()).isPresent();
+        });
     }
 
     @Test
@@ -205,7 +203,7 @@ class FetchHandlerTest {
 
         FetchReply<StoredBatches> reply = handler.find(request(0, 1, 0)).join();
 
-        assertThat(reply.partitions().get(0).batches()).isInstanceOf(Answer.Given.class);
+        assertThat(reply.partitions().get(0).failure()).isEmpty();
         assertThat(first.open).hasValue(1);
         reply.close();
         reply.close();
@@ -248,16 +246,11 @@ class FetchHandlerTest {
     }
 
     private static int bytes(FetchReply<ByteBuffer> reply, int place) {
-        if (reply.partitions().get(place).batches() instanceof Answer.Given<ByteBuffer> given) {
-            return given.value().remaining();
-        }
-        throw new AssertionError(reply.partitions().get(place));
+        assertThat(reply.partitions().get(place).failure()).isEmpty();
+        return reply.partitions().get(place).batches().remaining();
     }
 
     private static ErrorCode code(FetchReply<ByteBuffer> reply, int place) {
-        if (reply.partitions().get(place).batches() instanceof Answer.Refused<ByteBuffer> refused) {
-            return refused.refusal().code();
-        }
-        throw new AssertionError(reply.partitions().get(place));
+        return reply.partitions().get(place).failure().orElseThrow().code();
     }
 }

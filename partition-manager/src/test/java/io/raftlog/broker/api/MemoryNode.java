@@ -1,15 +1,28 @@
 package io.raftlog.broker.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.MetadataGroup;
+import io.raftlog.broker.cluster.NodeLevels;
+import io.raftlog.broker.cluster.PartitionLeaders;
+import io.raftlog.broker.cluster.ProducerIds;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
-import io.raftlog.broker.cluster.liveness.PartitionLeaders;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.cluster.liveness.ReportedLeaders;
+import io.raftlog.broker.config.GroupLimits;
+import io.raftlog.broker.config.GroupSettings;
+import io.raftlog.broker.config.TransactionLimits;
+import io.raftlog.broker.group.hosted.HostedGroups;
+import io.raftlog.broker.listener.peer.GrpcLeaderQueries;
 import io.raftlog.broker.runtime.NodeMeter;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.runtime.RequestTimer;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.LocalPartitions;
+import io.raftlog.broker.transaction.TransactionCommands;
+import io.raftlog.broker.transaction.TransactionCoordinator;
+import io.raftlog.broker.transaction.TransactionGate;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.LatestMetadata;
@@ -21,6 +34,7 @@ import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
+import io.raftlog.model.PeerRoutes;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -29,8 +43,10 @@ import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -43,6 +59,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -51,6 +68,8 @@ import java.util.function.Supplier;
  */
 public final class MemoryNode implements LocalPartitions, MetadataGroup, RequestTimer {
     public static final int NODE = 1;
+    public static final GroupSettings GROUP_SETTINGS = new GroupSettings(
+            Duration.ofSeconds(1), Duration.ofSeconds(10), new GroupLimits(10, 10, 10), Duration.ofDays(7), Map.of());
     static final long IN_FLIGHT = 1 << 20;
     static final long FETCH_MEMORY = 4 << 20;
 
@@ -59,14 +78,16 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
 
     public final Map<PartitionId, MemoryPartition> partitions = new LinkedHashMap<>();
     final LatestMetadata images = new LatestMetadata();
-    final List<Command> proposed = new ArrayList<>();
+    public final List<Command> proposed = new ArrayList<>();
     public final ServingGate gate = new ServingGate();
     public final ByteBudget inFlight = new ByteBudget(IN_FLIGHT);
     Executor codecs = Runnable::run;
     public final ByteBudget fetchMemory = new ByteBudget(FETCH_MEMORY);
     public final MetadataAccess metadata = new MetadataAccess(this, images, Duration.ofSeconds(5), this, Runnable::run);
-    public final Routing routing = new Routing(NODE, this, metadata, suspected::contains);
-    public final TopicDescriber describer = new TopicDescriber(this, new PartitionLeaders(), Map.of());
+    private long nanos;
+    public final PartitionLeaders leaders = leaders(Runnable::run);
+    public final Routing routing = new Routing(NODE, this, metadata, leaders);
+    public final ProducerIds producerIds = new ProducerIds(NODE, metadata);
     private final MetadataStateMachine machine = new MetadataStateMachine(images);
     private final List<Runnable> due = new ArrayList<>();
     private long index;
@@ -117,24 +138,68 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 machine.apply(new EntryPosition(1, ++index), MetadataCodec.encodeCommand(command, 1)));
     }
 
+    PartitionLeaders leaders(Executor executor) {
+        return new PartitionLeaders(
+                NODE, this, new ReportedLeaders(), suspected::contains, this, executor, () -> nanos);
+    }
+
+    /** All handlers. The group coordinator belongs to a node that does not lead the metadata group. */
+    public Handlers handlers(HostedGroups groups) {
+        InstantSource clock = InstantSource.system();
+        var listOffsets = new ListOffsetsHandler(routing, Duration.ofSeconds(30), Runnable::run);
+        var describer = new MetadataHandler("c", NODE, List.of(), Map.of(), metadata, leaders);
+        var commands = new TransactionCommands(this);
+        var transactions = new TransactionCoordinator(
+                commands,
+                new TransactionGate(images, commands, this, Runnable::run, clock),
+                images,
+                new TransactionLimits(Duration.ofHours(1), Duration.ofDays(7), 1 << 20),
+                producerIds::next,
+                clock);
+        var leaderQueries =
+                new GrpcLeaderQueries(NODE, metadata::image, PeerRoutes.DIRECT, listOffsets, fetch(1 << 20), this);
+        var status = new NodeStatusHandler(
+                new NodeStatusHandler.Identity(NODE, "c", "9.9", 17),
+                this,
+                metadata,
+                () -> true,
+                () -> List.of(new StatusNotice(ErrorCode.STORAGE_FULL, "it is full", "free space", false)),
+                List::of,
+                () -> Map.of(partitions.keySet().iterator().next(), "its log is short"),
+                clock);
+        return new Handlers(
+                produce(Duration.ZERO, Optional::empty),
+                fetch(1 << 20),
+                listOffsets,
+                new ReplicaHandler(routing, Path.of("unused")),
+                describer,
+                new TopicHandler(new TopicHandler.Defaults(6, 3), metadata, describer, clock),
+                new CompactionHandler(metadata, id -> Optional.empty(), () -> {}, clock),
+                new MembershipHandler(metadata, new NodeLevels(node -> 1)),
+                status,
+                new QuorumHandler(Optional::empty, Optional::empty, leader -> new CompletableFuture<>()),
+                new GroupHandler(NODE, groups, transactions, metadata, leaderQueries, GROUP_SETTINGS, () -> 0),
+                new TransactionHandler(transactions, () -> groups.epoch(), metadata, clock));
+    }
+
     /** @param awaitLeader how long batches wait for a leader */
     public ProduceHandler produce(Duration awaitLeader, Supplier<Optional<Refusal>> full) {
         return new ProduceHandler(
                 routing,
                 inFlight,
-                gate,
                 full,
                 new BatchValidation(task -> codecs.execute(task), Long.MAX_VALUE),
-                new PendingAppends(routing, inFlight, awaitLeader, this, Runnable::run),
-                (producerId, producerEpoch, partition) -> CompletableFuture.completedFuture(
-                        Answer.refused(ErrorCode.INVALID_TRANSACTION_STATE, "no transaction is open", "")),
+                new PendingAppends(routing, leaders, inFlight, awaitLeader, this, Runnable::run),
+                (producerId, producerEpoch, partition) -> new RequestException(
+                                ErrorCode.INVALID_TRANSACTION_STATE, "no transaction is open", "")
+                        .toFuture(),
+                producerIds,
                 new ClusterClock(() -> now, () -> 0),
                 NodeMeter.NONE);
     }
 
     public FetchHandler fetch(int maxBytes) {
-        return new FetchHandler(
-                routing, fetchMemory, maxBytes, gate, this, Runnable::run, new Random(42), NodeMeter.NONE);
+        return new FetchHandler(routing, fetchMemory, maxBytes, this, Runnable::run, new Random(42), NodeMeter.NONE);
     }
 
     @Override
@@ -165,8 +230,9 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
         return () -> due.remove(action);
     }
 
-    /** Runs all scheduled actions now. */
+    /** Advances the clock by 50 ms, and runs all scheduled actions whatever their delay. */
     public void timePasses() {
+        nanos += TimeUnit.MILLISECONDS.toNanos(50);
         List<Runnable> now = List.copyOf(due);
         due.clear();
         now.forEach(Runnable::run);
@@ -190,21 +256,14 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 : builder.build(producerId, (short) 0, 0);
     }
 
-    static <T> T given(CompletableFuture<Answer<T>> answer) {
-        if (answer.join() instanceof Answer.Given<T> given) {
-            return given.value();
-        }
-        throw new AssertionError(answer.join());
+    /** The failure with which the future has completed. */
+    public static RequestException failure(CompletableFuture<?> result) {
+        assertThat(result).isCompletedExceptionally();
+        return result.handle((value, failure) -> RequestException.unwrap(failure))
+                .join();
     }
 
-    static <T> Answer.Refused<T> refused(CompletableFuture<Answer<T>> answer) {
-        if (answer.join() instanceof Answer.Refused<T> refused) {
-            return refused;
-        }
-        throw new AssertionError(answer.join());
-    }
-
-    static <T> Refusal refusal(CompletableFuture<Answer<T>> answer) {
-        return refused(answer).refusal();
+    static Refusal refusal(CompletableFuture<?> result) {
+        return failure(result).refusal();
     }
 }

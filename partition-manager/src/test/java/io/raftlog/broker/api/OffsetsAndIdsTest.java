@@ -3,6 +3,7 @@ package io.raftlog.broker.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.cluster.OffsetPosition;
+import io.raftlog.broker.cluster.ProducerIds;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
 import io.raftlog.protocol.ErrorCode;
@@ -18,8 +19,8 @@ class OffsetsAndIdsTest {
     private final RegisteredTopic orders = node.topic("orders", 1);
     private final MemoryPartition partition = node.host(orders.partitionId(0));
     private final ListOffsetsHandler offsets =
-            new ListOffsetsHandler(node.routing, node.gate, Duration.ofSeconds(5), Runnable::run);
-    private final InitProducerHandler ids = new InitProducerHandler(MemoryNode.NODE, node.metadata, node.gate);
+            new ListOffsetsHandler(node.routing, Duration.ofSeconds(5), Runnable::run);
+    private final ProducerIds ids = node.producerIds;
 
     @Test
     void offsetsAreFoundByTheirMeaning() {
@@ -49,7 +50,7 @@ class OffsetsAndIdsTest {
     void aFollowerSaysWhereTheLeaderIs() {
         partition.loseLeadershipTo(2);
 
-        var refused = MemoryNode.refused(offsets.handle(partition.id(), new OffsetPosition.Earliest()));
+        var refused = MemoryNode.failure(offsets.handle(partition.id(), new OffsetPosition.Earliest()));
 
         assertThat(refused.refusal().code()).isEqualTo(ErrorCode.NOT_LEADER);
         assertThat(refused.refusal().message()).contains("orders/0").contains("node 2 does");
@@ -61,7 +62,7 @@ class OffsetsAndIdsTest {
         Set<Long> given = new HashSet<>();
 
         for (int i = 0; i < 2_500; i++) {
-            given.add(MemoryNode.given(ids.handle()));
+            given.add(ids.next().join());
         }
 
         assertThat(given).hasSize(2_500);
@@ -71,14 +72,14 @@ class OffsetsAndIdsTest {
     @Test
     void afterAFailureTheNextProducerAsksAgain() {
         node.failure = Optional.of(TimeoutException::new);
-        ErrorCode failed = MemoryNode.refusal(ids.handle()).code();
+        ErrorCode failed = MemoryNode.refusal(ids.next()).code();
         node.failure = Optional.empty();
 
         assertThat(failed).isEqualTo(ErrorCode.METADATA_UNAVAILABLE);
-        assertThat(MemoryNode.given(ids.handle())).isPositive();
+        assertThat(ids.next().join()).isPositive();
     }
 
     private TimedOffset offset(OffsetPosition position) {
-        return MemoryNode.given(offsets.handle(partition.id(), position));
+        return offsets.handle(partition.id(), position).join();
     }
 }

@@ -51,8 +51,8 @@ class PendingAppendsProperties {
         final MemoryNode node = new MemoryNode();
         final MemoryPartition partition = node.host(node.topic("orders", 1).partitionId(0));
         final Deque<Runnable> tasks = new ArrayDeque<>();
-        final PendingAppends appends =
-                new PendingAppends(node.routing, node.inFlight, Duration.ofMillis(50 * LOOKS), node, tasks::add);
+        final PendingAppends appends = new PendingAppends(
+                node.routing, node.leaders(tasks::add), node.inFlight, Duration.ofMillis(50 * LOOKS), node, tasks::add);
         final List<Integer> appended = new ArrayList<>();
         final List<CompletableFuture<AppendResult>> answers = new ArrayList<>();
 

@@ -3,7 +3,6 @@ package io.raftlog.broker.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.runtime.Answer;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.RegisteredTopic;
@@ -36,8 +35,8 @@ class ProduceHandlerTest {
 
     @Test
     void aBatchIsAppendedAndItsBytesAreGivenBack() {
-        var first = MemoryNode.given(handle(orders.partitionId(0), MemoryNode.batch(10)));
-        var second = MemoryNode.given(handle(orders.partitionId(0), MemoryNode.batch(10)));
+        var first = handle(orders.partitionId(0), MemoryNode.batch(10)).join();
+        var second = handle(orders.partitionId(0), MemoryNode.batch(10)).join();
 
         assertThat(first.baseOffset()).isZero();
         assertThat(second.baseOffset()).isEqualTo(1);
@@ -72,8 +71,8 @@ class ProduceHandlerTest {
         node.apply(Commands.alterTopic(
                 orders.id(), Map.of("message.timestamp.type", "LogAppendTime"), Set.of(), 0, false, List.of()));
 
-        AppendResult.Appended appended =
-                MemoryNode.given(handle(orders.partitionId(0), dated(CompressionCodec.GZIP, 0, Long.MAX_VALUE)));
+        AppendResult.Appended appended = handle(orders.partitionId(0), dated(CompressionCodec.GZIP, 0, Long.MAX_VALUE))
+                .join();
 
         long now = node.now.toEpochMilli();
         assertThat(node.host(orders.partitionId(0)).largestTimestamp())
@@ -88,17 +87,16 @@ class ProduceHandlerTest {
                 orders.id(), Map.of("message.timestamp.type", "LogAppendTime"), Set.of(), 0, false, List.of()));
         ByteBuffer gap = EmptyBatch.spanning(0, 1_000_000, 0);
         // An older node would take it for damaged.
-        assertThat(handler.copy(orders.partitionId(0), List.of(gap)).join())
-                .isInstanceOfSatisfying(
-                        Answer.Refused.class,
-                        refused -> assertThat(refused.refusal().code()).isEqualTo(ErrorCode.LEVEL_TOO_LOW));
+        assertThat(MemoryNode.refusal(handler.copy(orders.partitionId(0), List.of(gap)))
+                        .code())
+                .isEqualTo(ErrorCode.LEVEL_TOO_LOW);
         node.apply(Commands.raiseLevel(
                 Format.NEWEST_LEVEL, node.images.latest().nodes().keySet()));
 
         var answer = handler.copy(orders.partitionId(0), List.of(gap, dated(CompressionCodec.GZIP, 0, 1)))
                 .join();
 
-        assertThat(answer).isEqualTo(Answer.of(1_000_002L));
+        assertThat(answer).isEqualTo(1_000_002L);
         assertThat(node.host(orders.partitionId(0)).largestTimestamp())
                 .hasValueSatisfying(largest -> assertThat(largest.timestamp()).isEqualTo(1));
         assertThat(node.inFlight.taken()).isZero();
@@ -107,14 +105,10 @@ class ProduceHandlerTest {
     @Test
     void aRequestWithTooManyCopiesOrNoneIsRefused() {
         for (int count : new int[] {0, 1001}) {
-            var answer = handler.copy(orders.partitionId(0), Collections.nCopies(count, MemoryNode.batch(10)))
-                    .join();
+            var answer = handler.copy(orders.partitionId(0), Collections.nCopies(count, MemoryNode.batch(10)));
 
-            assertThat(answer)
-                    .isInstanceOfSatisfying(
-                            Answer.Refused.class,
-                            refused -> assertThat(refused.refusal().message())
-                                    .isEqualTo(count + " batches in one request, not 1 to 1000"));
+            assertThat(MemoryNode.refusal(answer).message())
+                    .isEqualTo(count + " batches in one request, not 1 to 1000");
         }
     }
 
@@ -122,7 +116,8 @@ class ProduceHandlerTest {
     void aTimestampFurtherAheadThanTheTopicAllowsIsRefused() {
         long now = node.now.toEpochMilli();
         long hour = Duration.ofHours(1).toMillis();
-        assertThat(MemoryNode.given(handle(orders.partitionId(0), dated(CompressionCodec.NONE, now + hour))))
+        assertThat(handle(orders.partitionId(0), dated(CompressionCodec.NONE, now + hour))
+                        .join())
                 .isNotNull();
 
         Refusal refusal =
@@ -139,20 +134,23 @@ class ProduceHandlerTest {
                 0,
                 false,
                 List.of()));
-        assertThat(MemoryNode.given(handle(orders.partitionId(0), dated(CompressionCodec.NONE, Long.MAX_VALUE))))
+        assertThat(handle(orders.partitionId(0), dated(CompressionCodec.NONE, Long.MAX_VALUE))
+                        .join())
                 .isNotNull();
     }
 
     @Test
     void anOldTimestampIsRefusedWhereTheTopicSaysSo() {
         long now = node.now.toEpochMilli();
-        assertThat(MemoryNode.given(handle(orders.partitionId(0), dated(CompressionCodec.NONE, 0))))
+        assertThat(handle(orders.partitionId(0), dated(CompressionCodec.NONE, 0))
+                        .join())
                 .isNotNull();
         node.apply(Commands.alterTopic(
                 orders.id(), Map.of("message.timestamp.before.max.ms", "1000"), Set.of(), 0, false, List.of()));
 
         for (CompressionCodec codec : CompressionCodec.values()) {
-            assertThat(MemoryNode.given(handle(orders.partitionId(0), dated(codec, now, now - 1000, -1))))
+            assertThat(handle(orders.partitionId(0), dated(codec, now, now - 1000, -1))
+                            .join())
                     .isNotNull();
             assertThat(MemoryNode.refusal(handle(orders.partitionId(0), dated(codec, now, now - 1001)))
                             .code())
@@ -171,7 +169,7 @@ class ProduceHandlerTest {
     @Test
     void aRecordWithoutAKeyIsRefusedWhereTheTopicIsCompacted() {
         ByteBuffer withoutKey = MemoryNode.batch(100);
-        assertThat(MemoryNode.given(handle(orders.partitionId(0), withoutKey))).isNotNull();
+        assertThat(handle(orders.partitionId(0), withoutKey).join()).isNotNull();
         node.apply(Commands.alterTopic(
                 orders.id(), Map.of("cleanup.policy", "compact,delete"), Set.of(), 0, false, List.of()));
 
@@ -179,7 +177,7 @@ class ProduceHandlerTest {
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.INVALID_RECORD);
         for (CompressionCodec codec : CompressionCodec.values()) {
-            assertThat(MemoryNode.given(handle(orders.partitionId(0), keyed(codec, "k", "k"))))
+            assertThat(handle(orders.partitionId(0), keyed(codec, "k", "k")).join())
                     .isNotNull();
             assertThat(MemoryNode.refusal(handle(orders.partitionId(0), keyed(codec, "k", null)))
                             .message())
@@ -200,15 +198,14 @@ class ProduceHandlerTest {
     void beyondTheNodesBudgetBatchesAreRefusedUntilOthersAreAnswered() {
         MemoryPartition partition = node.host(orders.partitionId(0));
         partition.holdBack = true;
-        CompletableFuture<Answer<AppendResult.Appended>> held =
-                handle(orders.partitionId(0), MemoryNode.batch(600_000));
+        CompletableFuture<AppendResult.Appended> held = handle(orders.partitionId(0), MemoryNode.batch(600_000));
 
         Refusal busy = MemoryNode.refusal(handle(orders.partitionId(1), MemoryNode.batch(600_000)));
         partition.release();
 
         assertThat(busy.code()).isEqualTo(ErrorCode.BUSY);
-        assertThat(MemoryNode.given(held).baseOffset()).isZero();
-        assertThat(MemoryNode.given(handle(orders.partitionId(1), MemoryNode.batch(600_000))))
+        assertThat(held.join().baseOffset()).isZero();
+        assertThat(handle(orders.partitionId(1), MemoryNode.batch(600_000)).join())
                 .isNotNull();
     }
 
@@ -231,8 +228,8 @@ class ProduceHandlerTest {
         List<Runnable> waiting = new ArrayList<>();
         node.codecs = waiting::add;
         node.host(id).loseLeadershipTo(3);
-        var refused = handler.handle(id, List.of(MemoryNode.batch(10)), order).get(0);
-        var later = handler.handle(id, List.of(keyed(CompressionCodec.GZIP, "k")), order)
+        var refused = handler.append(id, List.of(MemoryNode.batch(10)), order).get(0);
+        var later = handler.append(id, List.of(keyed(CompressionCodec.GZIP, "k")), order)
                 .get(0);
         order.refusalSent(id);
         node.host(id).loseLeadershipTo(MemoryNode.NODE);
@@ -251,13 +248,13 @@ class ProduceHandlerTest {
         PartitionId id = orders.partitionId(0);
         var order = new AppendOrder();
         node.host(id).loseLeadershipTo(3);
-        MemoryNode.refused(
-                handler.handle(id, List.of(MemoryNode.batch(10, 7)), order).get(0));
+        MemoryNode.failure(
+                handler.append(id, List.of(MemoryNode.batch(10, 7)), order).get(0));
         node.host(id).loseLeadershipTo(MemoryNode.NODE);
 
-        var retry = handler.handle(id, List.of(MemoryNode.batch(10, 7)), order).get(0);
+        var retry = handler.append(id, List.of(MemoryNode.batch(10, 7)), order).get(0);
 
-        assertThat(MemoryNode.given(retry).baseOffset()).isZero();
+        assertThat(retry.join().baseOffset()).isZero();
     }
 
     @Test
@@ -265,8 +262,8 @@ class ProduceHandlerTest {
         PartitionId id = orders.partitionId(0);
         var order = new AppendOrder();
         node.host(id).loseLeadershipTo(3);
-        MemoryNode.refused(
-                handler.handle(id, List.of(MemoryNode.batch(10)), order).get(0));
+        MemoryNode.failure(
+                handler.append(id, List.of(MemoryNode.batch(10)), order).get(0));
 
         for (int i = 0; i < 1_000; i++) {
             order.tick(true);
@@ -279,7 +276,7 @@ class ProduceHandlerTest {
     void aFollowerSaysWhereTheLeaderIs() {
         node.host(orders.partitionId(0)).loseLeadershipTo(3);
 
-        var refused = MemoryNode.refused(handle(orders.partitionId(0), MemoryNode.batch(10)));
+        var refused = MemoryNode.failure(handle(orders.partitionId(0), MemoryNode.batch(10)));
 
         assertThat(refused.refusal().code()).isEqualTo(ErrorCode.NOT_LEADER);
         assertThat(refused.leader()).hasValueSatisfying(leader -> {
@@ -296,10 +293,10 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(1)).loseLeadershipTo(3);
 
         Refusal leader = MemoryNode.refusal(onFullDisk
-                .handle(orders.partitionId(0), List.of(MemoryNode.batch(10)))
+                .append(orders.partitionId(0), List.of(MemoryNode.batch(10)))
                 .get(0));
         Refusal follower = MemoryNode.refusal(onFullDisk
-                .handle(orders.partitionId(1), List.of(MemoryNode.batch(10)))
+                .append(orders.partitionId(1), List.of(MemoryNode.batch(10)))
                 .get(0));
 
         assertThat(leader).isEqualTo(full);
@@ -312,7 +309,7 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(0)).loseLeadershipTo(3);
         node.suspected.add(3);
 
-        var refused = MemoryNode.refused(handle(orders.partitionId(0), MemoryNode.batch(10)));
+        var refused = MemoryNode.failure(handle(orders.partitionId(0), MemoryNode.batch(10)));
 
         assertThat(refused.refusal().code()).isEqualTo(ErrorCode.NOT_LEADER);
         assertThat(refused.leader()).isEmpty();
@@ -322,12 +319,12 @@ class ProduceHandlerTest {
     void batchesThatArriveWithoutALeaderAreAppendedOnceThisReplicaLeads() {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
-        var answers = patient.handle(orders.partitionId(0), List.of(sequenced(10), sequenced(10)));
+        var answers = patient.append(orders.partitionId(0), List.of(sequenced(10), sequenced(10)));
         assertThat(answers).noneMatch(CompletableFuture::isDone);
         node.host(orders.partitionId(0)).loseLeadershipTo(MemoryNode.NODE);
 
-        assertThat(answers.get(0).join()).isInstanceOf(Answer.Given.class);
-        assertThat(MemoryNode.given(answers.get(1)).baseOffset()).isEqualTo(1);
+        assertThat(answers.get(0).join().baseOffset()).isZero();
+        assertThat(answers.get(1).join().baseOffset()).isEqualTo(1);
         assertThat(node.inFlight.taken()).isZero();
     }
 
@@ -336,11 +333,9 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
         var answer =
-                patient.handle(orders.partitionId(0), List.of(sequenced(10))).get(0);
+                patient.append(orders.partitionId(0), List.of(sequenced(10))).get(0);
         node.host(orders.partitionId(0)).loseLeadershipTo(3);
-        answer.join();
-
-        assertThat(MemoryNode.refused(answer).leader())
+        assertThat(MemoryNode.failure(answer).leader())
                 .hasValueSatisfying(leader -> assertThat(leader.nodeId()).isEqualTo(3));
     }
 
@@ -350,7 +345,7 @@ class ProduceHandlerTest {
         node.suspected.add(3);
 
         var answer =
-                patient.handle(orders.partitionId(0), List.of(sequenced(10))).get(0);
+                patient.append(orders.partitionId(0), List.of(sequenced(10))).get(0);
         for (int i = 0; i < 3; i++) {
             assertThat(answer).isNotDone();
             node.timePasses();
@@ -358,12 +353,12 @@ class ProduceHandlerTest {
 
         assertThat(MemoryNode.refusal(answer).code()).isEqualTo(ErrorCode.NOT_LEADER);
         assertThat(node.host(orders.partitionId(0)).waiting()).isZero();
-        var next = patient.handle(orders.partitionId(0), List.of(sequenced(10))).get(0);
+        var next = patient.append(orders.partitionId(0), List.of(sequenced(10))).get(0);
         assertThat(MemoryNode.refusal(next).code())
                 .as("who gives up now must know that nothing happened")
                 .isEqualTo(ErrorCode.NOT_LEADER);
         node.timePasses();
-        assertThat(patient.handle(orders.partitionId(0), List.of(sequenced(10))).get(0))
+        assertThat(patient.append(orders.partitionId(0), List.of(sequenced(10))).get(0))
                 .isNotDone();
     }
 
@@ -371,7 +366,7 @@ class ProduceHandlerTest {
     void whatHasNoSequenceCouldBeAppendedTwiceAndDoesNotWait() {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
-        var answer = patient.handle(orders.partitionId(0), List.of(MemoryNode.batch(10)))
+        var answer = patient.append(orders.partitionId(0), List.of(MemoryNode.batch(10)))
                 .get(0);
 
         assertThat(MemoryNode.refusal(answer).code()).isEqualTo(ErrorCode.NOT_LEADER);
@@ -385,7 +380,7 @@ class ProduceHandlerTest {
     void batchesThatWaitForALeaderDoNotBlockOtherPartitions() {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
-        var first = patient.handle(orders.partitionId(0), List.of(sequenced(600_000)))
+        var first = patient.append(orders.partitionId(0), List.of(sequenced(600_000)))
                 .get(0);
 
         assertThat(MemoryNode.refusal(first).code()).isEqualTo(ErrorCode.NOT_LEADER);
@@ -396,13 +391,13 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
         var small =
-                patient.handle(orders.partitionId(0), List.of(sequenced(10))).get(0);
-        var large = patient.handle(orders.partitionId(0), List.of(sequenced(600_000)))
+                patient.append(orders.partitionId(0), List.of(sequenced(10))).get(0);
+        var large = patient.append(orders.partitionId(0), List.of(sequenced(600_000)))
                 .get(0);
         assertThat(MemoryNode.refusal(large).code()).isEqualTo(ErrorCode.NOT_LEADER);
         node.host(orders.partitionId(0)).loseLeadershipTo(MemoryNode.NODE);
 
-        assertThat(MemoryNode.given(small).baseOffset()).isZero();
+        assertThat(small.join().baseOffset()).isZero();
     }
 
     @Test
@@ -434,28 +429,19 @@ class ProduceHandlerTest {
     }
 
     @Test
-    void aStoppingNodeTakesNothing() {
-        node.gate.stop();
-
-        assertThat(MemoryNode.refusal(handle(orders.partitionId(0), MemoryNode.batch(10)))
-                        .code())
-                .isEqualTo(ErrorCode.NOT_READY);
-    }
-
-    @Test
     void ofBatchesThatComeTogetherABrokenOneIsRefusedAloneAndTheOthersEnterInOrder() {
         ByteBuffer broken = MemoryNode.batch(10);
         broken.put(broken.limit() - 1, (byte) (broken.get(broken.limit() - 1) ^ 1));
 
         var answers =
-                handler.handle(orders.partitionId(0), List.of(MemoryNode.batch(10), broken, MemoryNode.batch(10)));
+                handler.append(orders.partitionId(0), List.of(MemoryNode.batch(10), broken, MemoryNode.batch(10)));
 
-        assertThat(MemoryNode.given(answers.get(0)).baseOffset()).isZero();
+        assertThat(answers.get(0).join().baseOffset()).isZero();
         assertThat(MemoryNode.refusal(answers.get(1)).code()).isEqualTo(ErrorCode.CORRUPT_BATCH);
-        assertThat(MemoryNode.given(answers.get(2)).baseOffset()).isEqualTo(1);
+        assertThat(answers.get(2).join().baseOffset()).isEqualTo(1);
     }
 
-    private CompletableFuture<Answer<AppendResult.Appended>> handle(PartitionId id, ByteBuffer batch) {
-        return handler.handle(id, List.of(batch)).get(0);
+    private CompletableFuture<AppendResult.Appended> handle(PartitionId id, ByteBuffer batch) {
+        return handler.append(id, List.of(batch)).get(0);
     }
 }

@@ -1,66 +1,73 @@
 package io.raftlog.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
-import io.raftlog.broker.api.AlterTopicHandler.TopicChange;
-import io.raftlog.broker.api.CreateTopicHandler.NewTopic;
-import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.AlterTopicRequest;
+import io.raftlog.protocol.v1.CreateTopicRequest;
+import io.raftlog.protocol.v1.CreateTopicResponse;
+import io.raftlog.protocol.v1.GetMetadataRequest;
+import io.raftlog.protocol.v1.GetMetadataResponse;
+import io.raftlog.protocol.v1.NodeInfo;
+import io.raftlog.protocol.v1.PartitionInfo;
+import io.raftlog.protocol.v1.TopicInfo;
 import io.raftlog.raft.ProposalRejectedException;
 import io.raftlog.raft.RaftMember;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class TopicHandlersTest {
     private final MemoryNode node = new MemoryNode();
-    private final CreateTopicHandler create = new CreateTopicHandler(
-            new CreateTopicHandler.Defaults(6, 3),
-            node.metadata,
-            node.describer,
-            node.gate,
-            InstantSource.system(),
-            UUID::randomUUID);
-    private final AlterTopicHandler alter = new AlterTopicHandler(node.metadata, node.describer, node.gate);
-    private final DeleteTopicHandler delete = new DeleteTopicHandler(node.metadata, node.gate);
+
     private final List<RaftMember> founders = IntStream.rangeClosed(1, 4)
             .mapToObj(id -> new RaftMember(id, new NodeAddress("127.0.0.1", 9500 + id)))
             .toList();
     private final MetadataHandler metadata =
-            new MetadataHandler("c", MemoryNode.NODE, founders, node.metadata, node.describer, node.gate);
+            new MetadataHandler("c", MemoryNode.NODE, founders, Map.of(), node.metadata, node.leaders);
+    private final TopicHandler topics =
+            new TopicHandler(new TopicHandler.Defaults(6, 3), node.metadata, metadata, InstantSource.system());
 
     @Test
     void aCreatedTopicIsInThisNodesImageWithItsDefaults() {
-        TopicStatus created = MemoryNode.given(create.handle(topic("orders", false)));
+        TopicInfo created = create("orders", false).join();
 
-        assertThat(created.topic().partitions()).hasSize(6);
-        assertThat(created.topic().replicationFactor()).isEqualTo(3);
-        assertThat(created.effectiveConfigs()).containsKey("max.message.bytes");
-        assertThat(node.images.latest().topic("orders")).contains(created.topic());
+        assertThat(created.getPartitionsList()).hasSize(6);
+        assertThat(created.getReplicationFactor()).isEqualTo(3);
+        assertThat(created.getEffectiveConfigsMap()).containsKey("max.message.bytes");
+        assertThat(node.images.latest().topic("orders").map(RegisteredTopic::id))
+                .contains(ByteStrings.uuid(created.getTopicId()));
     }
 
     @Test
     void aFoundingNodeThatHasNotRegisteredIsAwaited() {
-        ClusterStatus cluster = MemoryNode.given(metadata.handle(List.of()));
+        GetMetadataResponse cluster = describe(List.of()).join();
 
-        assertThat(cluster.nodes()).hasSize(3);
-        assertThat(cluster.awaited()).containsExactly(founders.get(3));
+        assertThat(cluster.getNodesList()).hasSize(3);
+        assertThat(cluster.getAwaitedNodesList())
+                .containsExactly(NodeInfo.newBuilder()
+                        .setNodeId(4)
+                        .setHost("127.0.0.1")
+                        .setPort(9504)
+                        .build());
     }
 
     @Test
     void aDryRunTellsWhatWouldBeAndChangesNothing() {
-        TopicStatus described = MemoryNode.given(create.handle(topic("orders", true)));
+        TopicInfo described = create("orders", true).join();
 
-        assertThat(described.topic().partitions()).hasSize(6);
+        assertThat(described.getPartitionsList()).hasSize(6);
         assertThat(node.images.latest().topics()).isEmpty();
         assertThat(node.proposed).containsOnly(Commands.barrier());
     }
@@ -68,9 +75,9 @@ class TopicHandlersTest {
     @Test
     void whatTheGroupDidNotAnswerIsUnknownAndWhatItRejectedDidNotHappen() {
         node.failure = Optional.of(TimeoutException::new);
-        Refusal unknown = MemoryNode.refusal(create.handle(topic("orders", false)));
+        Refusal unknown = MemoryNode.refusal(create("orders", false));
         node.failure = Optional.of(() -> new ProposalRejectedException("no leader", new Exception("none")));
-        Refusal rejected = MemoryNode.refusal(create.handle(topic("orders", false)));
+        Refusal rejected = MemoryNode.refusal(create("orders", false));
 
         assertThat(unknown.code()).isEqualTo(ErrorCode.METADATA_UNAVAILABLE);
         assertThat(unknown.code().outcome()).isEqualTo(ErrorCode.Outcome.UNKNOWN);
@@ -81,20 +88,28 @@ class TopicHandlersTest {
     void anAlteredTopicIsDescribedAsItIsNow() {
         node.topic("orders", 2);
 
-        TopicStatus altered = MemoryNode.given(
-                alter.handle(new TopicChange("orders", Map.of("max.message.bytes", "4096"), Set.of(), 3, true, false)));
+        TopicInfo altered = topics.alter(
+                        AlterTopicRequest.newBuilder()
+                                .setName("orders")
+                                .putSetConfigs("max.message.bytes", "4096")
+                                .setPartitions(3)
+                                .setAcceptKeyOrderBreak(true)
+                                .build(),
+                        List.of())
+                .join()
+                .getTopic();
 
-        assertThat(altered.topic().partitions()).hasSize(3);
-        assertThat(altered.topic().maxMessageBytes()).isEqualTo(4096);
+        assertThat(altered.getPartitionsList()).hasSize(3);
+        assertThat(altered.getConfigsMap()).containsEntry("max.message.bytes", "4096");
     }
 
     @Test
     void aDeletedTopicIsGone() {
         node.topic("orders", 2);
 
-        MemoryNode.given(delete.handle("orders", true));
+        topics.delete("orders", true).join();
         boolean thereAfterDryRun = node.images.latest().topic("orders").isPresent();
-        MemoryNode.given(delete.handle("orders", false));
+        topics.delete("orders", false).join();
 
         assertThat(thereAfterDryRun).isTrue();
         assertThat(node.images.latest().topics()).isEmpty();
@@ -104,10 +119,10 @@ class TopicHandlersTest {
     void anUnknownTopicIsRefusedWithNamesThatAreClose() {
         node.topic("orders", 1);
 
-        Refusal altered =
-                MemoryNode.refusal(alter.handle(new TopicChange("order", Map.of(), Set.of(), 0, false, false)));
+        Refusal altered = MemoryNode.refusal(
+                topics.alter(AlterTopicRequest.newBuilder().setName("order").build(), List.of()));
         node.timePasses();
-        Refusal deleted = MemoryNode.refusal(delete.handle("order", false));
+        Refusal deleted = MemoryNode.refusal(topics.delete("order", false));
 
         assertThat(List.of(altered, deleted)).allSatisfy(refusal -> {
             assertThat(refusal.code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC);
@@ -119,19 +134,14 @@ class TopicHandlersTest {
     void metadataTellsLeadersAndNamesWhatIsUnknown() {
         node.topic("orders", 1);
 
-        ClusterStatus cluster = MemoryNode.given(metadata.handle(List.of("orders", "order")));
+        GetMetadataResponse cluster = describe(List.of("orders", "order")).join();
 
-        assertThat(cluster.metadataLeaderId()).isEqualTo(2);
-        assertThat(cluster.nodes()).hasSize(3);
-        assertThat(cluster.topics().get(0).description())
-                .isInstanceOfSatisfying(
-                        Answer.Given.class,
-                        given -> assertThat(given.value())
-                                .isInstanceOfSatisfying(
-                                        TopicStatus.class,
-                                        topic -> assertThat(topic.leaderships())
-                                                .containsExactly(new TopicStatus.Leadership(1, 7))));
-        assertThat(cluster.topics().get(1).description()).isInstanceOf(Answer.Refused.class);
+        assertThat(cluster.getMetadataLeaderId()).isEqualTo(2);
+        assertThat(cluster.getNodesList()).hasSize(3);
+        assertThat(cluster.getTopics(0).getPartitionsList())
+                .extracting(PartitionInfo::getLeaderId, PartitionInfo::getLeaderEpoch)
+                .containsExactly(tuple(1, 7));
+        assertThat(cluster.getTopics(1).getError().getCode()).isEqualTo(ErrorCode.UNKNOWN_TOPIC.id());
     }
 
     @Test
@@ -139,14 +149,14 @@ class TopicHandlersTest {
         node.topic("orders", 1);
         node.failure = Optional.of(TimeoutException::new);
 
-        assertThat(MemoryNode.given(metadata.handle(List.of("other"))).topics()).hasSize(1);
-        assertThat(MemoryNode.given(metadata.handle(List.of())).topics()).hasSize(1);
+        assertThat(describe(List.of("other")).join().getTopicsList()).hasSize(1);
+        assertThat(describe(List.of()).join().getTopicsList()).hasSize(1);
     }
 
     @Test
     void manyWhoAskForAFreshCopyShareTwoRounds() {
         for (int i = 0; i < 100; i++) {
-            metadata.handle(List.of("unknown"));
+            describe(List.of("unknown"));
         }
         node.timePasses();
         node.timePasses();
@@ -154,7 +164,18 @@ class TopicHandlersTest {
         assertThat(node.proposed).hasSize(2);
     }
 
-    private static NewTopic topic(String name, boolean dryRun) {
-        return new NewTopic(name, 0, 0, Map.of(), dryRun);
+    private CompletableFuture<TopicInfo> create(String name, boolean dryRun) {
+        return topics.create(
+                        CreateTopicRequest.newBuilder()
+                                .setName(name)
+                                .setDryRun(dryRun)
+                                .build(),
+                        List.of())
+                .thenApply(CreateTopicResponse::getTopic);
+    }
+
+    private CompletableFuture<GetMetadataResponse> describe(List<String> names) {
+        return metadata.describe(
+                GetMetadataRequest.newBuilder().addAllTopics(names).build());
     }
 }

@@ -2,8 +2,8 @@ package io.raftlog.broker.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.cluster.MetadataGroup;
-import io.raftlog.broker.runtime.Answer;
 import io.raftlog.metadata.MemoryGroupLog;
 import io.raftlog.metadata.MetadataReply;
 import io.raftlog.metadata.transaction.TransactionChanges;
@@ -74,9 +74,9 @@ class TransactionGateTest {
         assertThat(gate.number(producer.producerId(), producer.epoch(), other)).isCompleted();
 
         Begun successor = next();
-        assertThat(gate.number(producer.producerId(), producer.epoch(), partition))
-                .isCompletedWithValueMatching(answer -> answer instanceof Answer.Refused<Long> refused
-                        && refused.refusal().code() == ErrorCode.STALE_PRODUCER_EPOCH);
+        assertThat(MemoryNode.failure(gate.number(producer.producerId(), producer.epoch(), partition))
+                        .code())
+                .isEqualTo(ErrorCode.STALE_PRODUCER_EPOCH);
         assertThat(successor.epoch()).isGreaterThan(producer.epoch());
     }
 
@@ -119,9 +119,7 @@ class TransactionGateTest {
 
         timeouts.get(0).run();
 
-        assertThat(number)
-                .isCompletedWithValueMatching(answer -> answer instanceof Answer.Refused<Long> refused
-                        && refused.refusal().code() == ErrorCode.TRANSACTION_ENDING);
+        assertThat(MemoryNode.failure(number).code()).isEqualTo(ErrorCode.TRANSACTION_ENDING);
     }
 
     @Test
@@ -137,10 +135,8 @@ class TransactionGateTest {
         enlist(added);
         caughtUp.complete(null);
 
-        assertThat(valid).isCompletedWithValue(Answer.of(1L));
-        assertThat(late)
-                .isCompletedWithValueMatching(answer -> answer instanceof Answer.Refused<Long> refused
-                        && refused.refusal().code() == ErrorCode.INVALID_TRANSACTION_STATE);
+        assertThat(valid).isCompletedWithValue(1L);
+        assertThat(MemoryNode.failure(late).code()).isEqualTo(ErrorCode.INVALID_TRANSACTION_STATE);
     }
 
     @Test
@@ -151,10 +147,8 @@ class TransactionGateTest {
 
         gate.enlist("tx", producer.producerId(), producer.epoch(), Set.of(missing));
 
-        for (CompletableFuture<Answer<Long>> number : List.of(first, second)) {
-            assertThat(number)
-                    .isCompletedWithValueMatching(answer -> answer instanceof Answer.Refused<Long> refused
-                            && refused.refusal().code() == ErrorCode.UNKNOWN_PARTITION);
+        for (CompletableFuture<Long> number : List.of(first, second)) {
+            assertThat(MemoryNode.failure(number).code()).isEqualTo(ErrorCode.UNKNOWN_PARTITION);
         }
     }
 

@@ -1,6 +1,6 @@
 package io.raftlog.broker.api;
 
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;
 import io.raftlog.protocol.ErrorCode;
@@ -22,18 +22,18 @@ public final class ProduceBugs {
     private ProduceBugs() {}
 
     /** Treats them like producers with sequence numbers: refuses batches while the partition is busy, and takes later ones. */
-    public static List<CompletableFuture<Answer<AppendResult.Appended>>> refusedIfBusy(
+    public static List<CompletableFuture<AppendResult.Appended>> refusedIfBusy(
             ProduceHandler handler, PartitionId id, List<ByteBuffer> batches, AppendOrder order) {
         AtomicLong pending = PENDING_BYTES.computeIfAbsent(id, first -> new AtomicLong());
-        List<CompletableFuture<Answer<AppendResult.Appended>>> answers = new ArrayList<>();
+        List<CompletableFuture<AppendResult.Appended>> answers = new ArrayList<>();
         for (ByteBuffer batch : batches) {
             int bytes = batch.remaining();
             if (pending.get() > 0 && pending.get() + bytes > BUSY_BYTES) {
-                answers.add(CompletableFuture.completedFuture(
-                        Answer.refused(ErrorCode.BUSY, pending + " bytes are waiting to be replicated", "")));
+                answers.add(new RequestException(ErrorCode.BUSY, pending + " bytes are waiting to be replicated", "")
+                        .toFuture());
             } else {
                 pending.addAndGet(bytes);
-                answers.add(handler.handle(id, List.of(batch))
+                answers.add(handler.append(id, List.of(batch))
                         .get(0)
                         .whenComplete((answer, failure) -> pending.addAndGet(-bytes)));
             }

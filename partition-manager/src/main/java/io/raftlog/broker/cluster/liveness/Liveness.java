@@ -61,7 +61,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     /** The last heartbeat of each node. */
     private final Map<Integer, PeerLinks.Beat> lastBeats = new ConcurrentHashMap<>();
 
-    private final PartitionLeaders leaders = new PartitionLeaders();
+    private final ReportedLeaders leaders = new ReportedLeaders();
     /** Under way, by the node that was asked. */
     private final Map<Integer, CompletableFuture<Boolean>> questions = new ConcurrentHashMap<>();
 
@@ -137,7 +137,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     }
 
     /** What the other nodes lead, from their heartbeats. */
-    public PartitionLeaders leaders() {
+    public ReportedLeaders leaders() {
         return leaders;
     }
 
@@ -164,7 +164,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     @Override
     public void beat(int node, PeerLinks.Beat beat) {
         lastBeats.put(node, beat);
-        leaders.told(node, beat.leads());
+        leaders.update(node, beat.leads());
         if (beat.timeMs() > 0) {
             timeOfDay.told(node, beat.timeMs());
         }

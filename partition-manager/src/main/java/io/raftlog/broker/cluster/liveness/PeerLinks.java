@@ -28,7 +28,7 @@ public interface PeerLinks extends AutoCloseable {
             boolean takesNoRecords,
             long timeMs,
             long metadataVersion,
-            PartitionLeaders.Told leads,
+            ReportedLeaders.Report leads,
             Optional<NodeAddress> kafkaAddress,
             int newestLevel) {}
 

@@ -1,24 +1,35 @@
 package io.raftlog.broker.listener.grpc;
 
+import static io.raftlog.broker.api.Permission.Operation.ALTER;
+import static io.raftlog.broker.api.Permission.Operation.DELETE;
+import static io.raftlog.broker.api.Permission.Operation.DESCRIBE;
+import static io.raftlog.broker.api.Permission.Operation.IDEMPOTENT_WRITE;
+import static io.raftlog.broker.api.Permission.Operation.READ;
+import static io.raftlog.broker.api.Permission.Operation.WRITE;
+
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.StreamObserver;
+import io.grpc.stub.ServerCalls;
+import io.raftlog.broker.api.Api;
+import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.api.Endpoint;
 import io.raftlog.broker.api.FetchReply;
 import io.raftlog.broker.api.FetchRequest.Target;
 import io.raftlog.broker.api.Handlers;
+import io.raftlog.broker.api.Permission.Resource;
 import io.raftlog.broker.cluster.OffsetPosition;
-import io.raftlog.broker.runtime.Answer;
-import io.raftlog.partition.PartitionReplica.TimedOffset;
+import io.raftlog.broker.runtime.Protos;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.common.Futures;
+import io.raftlog.partition.AppendResult.Appended;
 import io.raftlog.protocol.ByteStrings;
-import io.raftlog.protocol.v1.AppendCopiesRequest;
 import io.raftlog.protocol.v1.AppendCopiesResponse;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.Error;
-import io.raftlog.protocol.v1.FetchPartition;
 import io.raftlog.protocol.v1.FetchRequest;
 import io.raftlog.protocol.v1.FetchResponse;
 import io.raftlog.protocol.v1.FetchedPartition;
-import io.raftlog.protocol.v1.InitProducerRequest;
 import io.raftlog.protocol.v1.InitProducerResponse;
 import io.raftlog.protocol.v1.ListOffsetsPartition;
 import io.raftlog.protocol.v1.ListOffsetsRequest;
@@ -26,185 +37,190 @@ import io.raftlog.protocol.v1.ListOffsetsResponse;
 import io.raftlog.protocol.v1.ListedOffset;
 import io.raftlog.protocol.v1.ProduceRequest;
 import io.raftlog.protocol.v1.ProduceResponse;
-import io.raftlog.protocol.v1.TrimPartitionRequest;
 import io.raftlog.protocol.v1.TrimPartitionResponse;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Produces and fetches records.
+ * Binds the gRPC service that produces and fetches records.
  *
  * <p>Thread-safe.
  */
-final class BrokerService extends BrokerGrpc.BrokerImplBase {
+final class BrokerService {
+    private final Api api;
     private final Handlers handlers;
-    private final int maxBytesPerStream;
+    private final Endpoint<ProduceRequest, List<CompletableFuture<Appended>>> produce;
+    private final Endpoint<FetchRequest, FetchReply<ByteBuffer>> fetch;
 
-    BrokerService(Handlers handlers, int maxBytesPerStream) {
+    private BrokerService(Api api, Handlers handlers) {
+        this.api = api;
         this.handlers = handlers;
-        this.maxBytesPerStream = maxBytesPerStream;
+        this.produce = new GrpcEndpoints.Method<>(
+                BrokerGrpc.getProduceMethod(),
+                /* requiresReadyNode= */ true,
+                request -> List.of(WRITE.topic(topicId(request.getPartition()))),
+                (caller, request) -> CompletableFuture.completedFuture(handlers.produce()
+                        .append(Protos.partitionId(request.getPartition()), buffers(request.getBatchesList()))),
+                (batches, result) -> batches.forEach(batch -> batch.whenComplete(
+                        (appended, failure) -> result.accept(failure == null ? Api.OK : Api.label(failure)))));
+        this.fetch = new GrpcEndpoints.Method<>(
+                BrokerGrpc.getFetchMethod(),
+                /* requiresReadyNode= */ true,
+                request -> READ.topics(
+                        request.getPartitionsList(), entry -> new Resource.TopicId(topicId(entry.getPartition()))),
+                (caller, request) -> handlers.fetch().read(fetchRequest(request)),
+                (reply, result) -> result.accept(reply.partitions().stream()
+                        .flatMap(fetched -> fetched.failure().stream())
+                        .findFirst()
+                        .map(Api::label)
+                        .orElse(Api.OK)));
     }
 
-    @Override
-    public StreamObserver<ProduceRequest> produce(StreamObserver<ProduceResponse> out) {
-        return new ProduceStreamHandler(
-                        handlers.produce(), (ServerCallStreamObserver<ProduceResponse>) out, maxBytesPerStream)
-                .open();
+    /** @param maxBytesPerStream the unacknowledged bytes of one produce stream above which it is not read */
+    static void bind(GrpcEndpoints endpoints, Handlers handlers, int maxBytesPerStream) {
+        var service = new BrokerService(endpoints.api(), handlers);
+        endpoints.bind(
+                BrokerGrpc.getProduceMethod(),
+                caller -> ServerCalls.asyncBidiStreamingCall(out -> new ProduceStreamHandler(
+                                service.api,
+                                service.produce,
+                                caller,
+                                (ServerCallStreamObserver<ProduceResponse>) out,
+                                maxBytesPerStream)
+                        .open()));
+        endpoints.bind(
+                BrokerGrpc.getFetchMethod(),
+                caller -> ServerCalls.asyncUnaryCall((request, out) ->
+                        service.fetch(caller, request, (ServerCallStreamObserver<FetchResponse>) out)));
+        endpoints.unary(
+                BrokerGrpc.getAppendCopiesMethod(),
+                // Copies bypass the topic's limits.
+                request -> List.of(
+                        WRITE.topic(topicId(request.getPartition())), ALTER.topic(topicId(request.getPartition()))),
+                (caller, request) -> handlers.produce()
+                        .copy(Protos.partitionId(request.getPartition()), buffers(request.getBatchesList()))
+                        .thenApply(next -> AppendCopiesResponse.newBuilder()
+                                .setNextOffset(next)
+                                .build()));
+        endpoints.unary(
+                BrokerGrpc.getListOffsetsMethod(),
+                /* requiresReadyNode= */ true,
+                request -> DESCRIBE.topics(
+                        request.getPartitionsList(), entry -> new Resource.TopicId(topicId(entry.getPartition()))),
+                (caller, request) -> Futures.all(request.getPartitionsList().stream()
+                                .map(service::listOffset)
+                                .toList())
+                        .thenApply(offsets -> ListOffsetsResponse.newBuilder()
+                                .addAllPartitions(offsets)
+                                .build()),
+                BrokerService::errorResponse);
+        endpoints.unary(
+                BrokerGrpc.getTrimPartitionMethod(),
+                request -> List.of(DELETE.topic(topicId(request.getPartition()))),
+                (caller, request) -> handlers.replicas()
+                        .trim(Protos.partitionId(request.getPartition()), request.getBeforeOffset())
+                        .thenApply(logStart -> TrimPartitionResponse.newBuilder()
+                                .setLogStartOffset(logStart)
+                                .build()));
+        endpoints.unary(
+                BrokerGrpc.getInitProducerMethod(),
+                request -> List.of(IDEMPOTENT_WRITE.cluster()),
+                (caller, request) -> handlers.produce()
+                        .initProducer()
+                        .thenApply(id -> InitProducerResponse.newBuilder()
+                                .setProducerId(id)
+                                .build()));
     }
 
-    @Override
-    public void appendCopies(AppendCopiesRequest request, StreamObserver<AppendCopiesResponse> out) {
-        Calls.answer(
-                "appendCopies",
-                out,
-                () -> handlers.produce()
-                        .copy(
-                                CommonWire.partitionId(request.getPartition()),
-                                request.getBatchesList().stream()
-                                        .map(ByteStrings::arrayBacked)
-                                        .toList()),
-                next -> AppendCopiesResponse.newBuilder().setNextOffset(next).build(),
-                error -> AppendCopiesResponse.newBuilder().setError(error).build());
+    private static UUID topicId(io.raftlog.protocol.v1.PartitionId partition) {
+        return Protos.uuid("topic_id", partition.getTopicId());
     }
 
-    @Override
-    public void fetch(FetchRequest request, StreamObserver<FetchResponse> out) {
-        CompletableFuture<FetchReply<ByteBuffer>> reply =
-                Calls.guarded(() -> handlers.fetch().read(fetchRequest(request)));
-        ServerCallStreamObserver<FetchResponse> call = (ServerCallStreamObserver<FetchResponse>) out;
+    private static List<ByteBuffer> buffers(List<ByteString> batches) {
+        return batches.stream().map(ByteStrings::arrayBacked).toList();
+    }
+
+    private void fetch(Caller caller, FetchRequest request, ServerCallStreamObserver<FetchResponse> call) {
+        CompletableFuture<FetchReply<ByteBuffer>> reply = api.call(fetch, caller, request);
         call.setOnCancelHandler(() -> {
             reply.cancel(false);
             reply.thenAccept(FetchReply::close);
         });
         call.setOnCloseHandler(() -> reply.thenAccept(FetchReply::close));
-        reply.whenComplete((given, failure) -> {
-            if (call.isCancelled()) {
-                return;
+        reply.whenComplete((fetched, failure) -> {
+            if (!call.isCancelled()) {
+                call.onNext(
+                        failure == null
+                                ? fetchResponse(fetched)
+                                : errorResponse(request, GrpcEndpoints.error(fetch.name(), failure)));
+                call.onCompleted();
             }
-            call.onNext(given != null ? fetchResponse(given) : refuseAll(request, Calls.error("fetch", failure)));
-            call.onCompleted();
         });
     }
 
-    @Override
-    public void listOffsets(ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> out) {
-        Calls.unary(
-                "listOffsets",
-                out,
-                () -> {
-                    List<CompletableFuture<ListedOffset>> each = request.getPartitionsList().stream()
-                            .map(this::listOffset)
-                            .toList();
-                    return CompletableFuture.allOf(each.toArray(CompletableFuture[]::new))
-                            .thenApply(done -> ListOffsetsResponse.newBuilder()
-                                    .addAllPartitions(each.stream()
-                                            .map(CompletableFuture::join)
-                                            .toList())
-                                    .build());
-                },
-                error -> ListOffsetsResponse.newBuilder()
-                        .addAllPartitions(request.getPartitionsList().stream()
-                                .map(asked -> ListedOffset.newBuilder()
-                                        .setPartition(asked.getPartition())
-                                        .setError(error)
-                                        .build())
-                                .toList())
-                        .build());
-    }
-
-    @Override
-    public void trimPartition(TrimPartitionRequest request, StreamObserver<TrimPartitionResponse> out) {
-        Calls.answer(
-                "trimPartition",
-                out,
-                () -> handlers.trim().handle(CommonWire.partitionId(request.getPartition()), request.getBeforeOffset()),
-                logStart -> TrimPartitionResponse.newBuilder()
-                        .setLogStartOffset(logStart)
-                        .build(),
-                error -> TrimPartitionResponse.newBuilder().setError(error).build());
-    }
-
-    @Override
-    public void initProducer(InitProducerRequest request, StreamObserver<InitProducerResponse> out) {
-        Calls.answer(
-                "initProducer",
-                out,
-                () -> handlers.initProducer().handle(),
-                producerId -> InitProducerResponse.newBuilder()
-                        .setProducerId(producerId)
-                        .build(),
-                error -> InitProducerResponse.newBuilder().setError(error).build());
-    }
-
-    private static io.raftlog.broker.api.FetchRequest fetchRequest(FetchRequest wire) {
+    private static io.raftlog.broker.api.FetchRequest fetchRequest(FetchRequest request) {
         return new io.raftlog.broker.api.FetchRequest(
-                Duration.ofMillis(wire.getMaxWaitMs()),
-                wire.getMinBytes(),
-                wire.getMaxBytes(),
-                wire.getPartitionsList().stream()
-                        .map(asked -> new Target(
-                                CommonWire.partitionId(asked.getPartition()), asked.getOffset(), asked.getMaxBytes()))
+                Duration.ofMillis(request.getMaxWaitMs()),
+                request.getMinBytes(),
+                request.getMaxBytes(),
+                request.getPartitionsList().stream()
+                        .map(entry -> new Target(
+                                Protos.partitionId(entry.getPartition()), entry.getOffset(), entry.getMaxBytes()))
                         .toList());
     }
 
     private static FetchResponse fetchResponse(FetchReply<ByteBuffer> reply) {
-        return FetchResponse.newBuilder()
-                .addAllPartitions(
-                        reply.partitions().stream().map(BrokerService::fetched).toList())
-                .build();
-    }
-
-    private static FetchedPartition fetched(FetchReply.Fetched<ByteBuffer> fetched) {
-        FetchedPartition.Builder wire = FetchedPartition.newBuilder()
-                .setPartition(CommonWire.partitionId(fetched.partition()))
-                .setHighWatermark(fetched.highWatermark())
-                .setLogStartOffset(fetched.logStartOffset());
-        if (fetched.batches() instanceof Answer.Given<ByteBuffer> given) {
-            // The buffer no longer changes, so it need not be copied.
-            wire.setBatches(UnsafeByteOperations.unsafeWrap(given.value()));
-        } else if (fetched.batches() instanceof Answer.Refused<ByteBuffer> refused) {
-            wire.setError(CommonWire.error(refused));
-        } else {
-            throw new AssertionError(fetched);
-        }
-        return wire.build();
-    }
-
-    private static FetchResponse refuseAll(FetchRequest request, Error error) {
         FetchResponse.Builder response = FetchResponse.newBuilder();
-        for (FetchPartition asked : request.getPartitionsList()) {
-            response.addPartitions(FetchedPartition.newBuilder()
-                    .setPartition(asked.getPartition())
-                    .setError(error));
+        for (FetchReply.Fetched<ByteBuffer> fetched : reply.partitions()) {
+            FetchedPartition.Builder partition = FetchedPartition.newBuilder()
+                    .setPartition(Protos.partitionId(fetched.partition()))
+                    .setHighWatermark(fetched.highWatermark())
+                    .setLogStartOffset(fetched.logStartOffset())
+                    // The buffer no longer changes, so it need not be copied.
+                    .setBatches(UnsafeByteOperations.unsafeWrap(fetched.batches()));
+            fetched.failure().ifPresent(failure -> partition.setError(Protos.error(failure)));
+            response.addPartitions(partition);
         }
         return response.build();
     }
 
-    private CompletableFuture<ListedOffset> listOffset(ListOffsetsPartition asked) {
-        OffsetPosition position = switch (asked.getPositionCase()) {
+    private static FetchResponse errorResponse(FetchRequest request, Error error) {
+        FetchResponse.Builder response = FetchResponse.newBuilder();
+        request.getPartitionsList()
+                .forEach(entry -> response.addPartitionsBuilder()
+                        .setPartition(entry.getPartition())
+                        .setError(error));
+        return response.build();
+    }
+
+    private static ListOffsetsResponse errorResponse(ListOffsetsRequest request, Error error) {
+        ListOffsetsResponse.Builder response = ListOffsetsResponse.newBuilder();
+        request.getPartitionsList()
+                .forEach(entry -> response.addPartitionsBuilder()
+                        .setPartition(entry.getPartition())
+                        .setError(error));
+        return response.build();
+    }
+
+    private CompletableFuture<ListedOffset> listOffset(ListOffsetsPartition entry) {
+        OffsetPosition position = switch (entry.getPositionCase()) {
             case EARLIEST -> new OffsetPosition.Earliest();
             case LATEST -> new OffsetPosition.LastStable();
             case HIGH_WATERMARK -> new OffsetPosition.Latest();
-            case TIMESTAMP -> new OffsetPosition.AtTime(asked.getTimestamp());
+            case TIMESTAMP -> new OffsetPosition.AtTime(entry.getTimestamp());
             case POSITION_NOT_SET ->
-                throw new InvalidRequestException("a position is missing: earliest, latest" + " or timestamp");
+                throw RequestException.invalid("a position is missing: earliest, latest or timestamp");
         };
+        ListedOffset.Builder listed = ListedOffset.newBuilder().setPartition(entry.getPartition());
         return handlers.listOffsets()
-                .handle(CommonWire.partitionId(asked.getPartition()), position)
-                .thenApply(answer -> listedOffset(asked, answer));
-    }
-
-    private static ListedOffset listedOffset(ListOffsetsPartition asked, Answer<TimedOffset> answer) {
-        ListedOffset.Builder wire = ListedOffset.newBuilder().setPartition(asked.getPartition());
-        if (answer instanceof Answer.Given<TimedOffset> given) {
-            wire.setOffset(given.value().offset()).setTimestamp(given.value().timestamp());
-        } else if (answer instanceof Answer.Refused<TimedOffset> refused) {
-            wire.setError(CommonWire.error(refused));
-        } else {
-            throw new AssertionError(answer);
-        }
-        return wire.build();
+                .handle(Protos.partitionId(entry.getPartition()), position)
+                .thenApply(found -> listed.setOffset(found.offset())
+                        .setTimestamp(found.timestamp())
+                        .build())
+                .exceptionally(failure -> listed.setError(Protos.error(RequestException.unwrap(failure)))
+                        .build());
     }
 }

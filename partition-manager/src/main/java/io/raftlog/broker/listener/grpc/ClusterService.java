@@ -1,291 +1,94 @@
 package io.raftlog.broker.listener.grpc;
 
-import io.grpc.stub.StreamObserver;
-import io.raftlog.broker.api.AlterTopicHandler.TopicChange;
-import io.raftlog.broker.api.ClusterStatus;
-import io.raftlog.broker.api.CompactionHandler;
-import io.raftlog.broker.api.CreateTopicHandler.NewTopic;
+import static io.raftlog.broker.api.Permission.Operation.ALTER;
+import static io.raftlog.broker.api.Permission.Operation.ALTER_CONFIGS;
+import static io.raftlog.broker.api.Permission.Operation.CREATE;
+import static io.raftlog.broker.api.Permission.Operation.DELETE;
+import static io.raftlog.broker.api.Permission.Operation.DESCRIBE;
+
+import io.grpc.Status;
 import io.raftlog.broker.api.Handlers;
-import io.raftlog.broker.api.LocalNodeStatus;
-import io.raftlog.broker.api.TopicStatus;
-import io.raftlog.broker.cluster.liveness.PeerHealth;
-import io.raftlog.broker.runtime.Answer;
-import io.raftlog.broker.runtime.StatusNotice;
-import io.raftlog.format.Format;
-import io.raftlog.partition.PartitionReplica;
+import io.raftlog.broker.api.Permission;
+import io.raftlog.broker.api.Permission.Resource;
+import io.raftlog.broker.runtime.Protos;
 import io.raftlog.protocol.v1.AlterTopicRequest;
-import io.raftlog.protocol.v1.AlterTopicResponse;
-import io.raftlog.protocol.v1.CancelMoveRequest;
-import io.raftlog.protocol.v1.CancelMoveResponse;
-import io.raftlog.protocol.v1.ChangeNodeRequest;
-import io.raftlog.protocol.v1.ChangeNodeResponse;
 import io.raftlog.protocol.v1.ClusterGrpc;
-import io.raftlog.protocol.v1.CreateTopicRequest;
-import io.raftlog.protocol.v1.CreateTopicResponse;
-import io.raftlog.protocol.v1.DeleteTopicRequest;
 import io.raftlog.protocol.v1.DeleteTopicResponse;
-import io.raftlog.protocol.v1.FollowerStatus;
-import io.raftlog.protocol.v1.GetCompactionRequest;
-import io.raftlog.protocol.v1.GetCompactionResponse;
 import io.raftlog.protocol.v1.GetMetadataRequest;
-import io.raftlog.protocol.v1.GetMetadataResponse;
-import io.raftlog.protocol.v1.GetNodeStatusRequest;
-import io.raftlog.protocol.v1.GetNodeStatusResponse;
-import io.raftlog.protocol.v1.MoveReplicasRequest;
-import io.raftlog.protocol.v1.MoveReplicasResponse;
-import io.raftlog.protocol.v1.Notice;
-import io.raftlog.protocol.v1.PeerStatus;
-import io.raftlog.protocol.v1.QuarantinedReplica;
-import io.raftlog.protocol.v1.RaiseLevelRequest;
-import io.raftlog.protocol.v1.RaiseLevelResponse;
-import io.raftlog.protocol.v1.ReplicaCompaction;
-import io.raftlog.protocol.v1.ReplicaStatus;
-import io.raftlog.protocol.v1.TopicInfo;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * Nodes, topics and replicas, and changes to them.
- *
- * <p>Thread-safe.
- */
-final class ClusterService extends ClusterGrpc.ClusterImplBase {
-    private final Handlers handlers;
+/** Binds the gRPC service for nodes, topics and replicas. */
+final class ClusterService {
+    private ClusterService() {}
 
-    ClusterService(Handlers handlers) {
-        this.handlers = handlers;
+    static void bind(GrpcEndpoints endpoints, Handlers handlers) {
+        endpoints.unary(
+                ClusterGrpc.getGetMetadataMethod(),
+                ClusterService::permissions,
+                (caller, request) -> handlers.metadata().describe(request));
+        endpoints.unary(
+                ClusterGrpc.getGetNodeStatusMethod(),
+                /* requiresReadyNode= */ false,
+                request -> List.of(DESCRIBE.cluster()),
+                (caller, request) ->
+                        CompletableFuture.completedFuture(handlers.nodeStatus().handle()),
+                (request, error) -> {
+                    // The response has no field for an error.
+                    throw Status.FAILED_PRECONDITION
+                            .withDescription(error.getMessage())
+                            .asRuntimeException();
+                });
+        endpoints.unary(
+                ClusterGrpc.getCreateTopicMethod(),
+                request -> List.of(CREATE.topic(request.getName())),
+                (caller, request) -> handlers.topics().create(request, List.of()));
+        endpoints.unary(
+                ClusterGrpc.getAlterTopicMethod(),
+                ClusterService::permissions,
+                (caller, request) -> handlers.topics().alter(request, List.of()));
+        endpoints.unary(
+                ClusterGrpc.getDeleteTopicMethod(),
+                request -> List.of(DELETE.topic(request.getName())),
+                (caller, request) -> handlers.topics()
+                        .delete(request.getName(), request.getDryRun())
+                        .thenApply(deleted -> DeleteTopicResponse.getDefaultInstance()));
+        endpoints.unary(
+                ClusterGrpc.getGetCompactionMethod(),
+                request -> List.of((request.getWithoutDelay() ? ALTER : DESCRIBE)
+                        .topic(Protos.uuid("topic_id", request.getTopicId()))),
+                (caller, request) ->
+                        CompletableFuture.completedFuture(handlers.compaction().handle(request)));
+        endpoints.unary(
+                ClusterGrpc.getMoveReplicasMethod(),
+                request -> List.of(ALTER.cluster()),
+                (caller, request) -> handlers.membership().move(request));
+        endpoints.unary(
+                ClusterGrpc.getCancelMoveMethod(),
+                request -> List.of(ALTER.cluster()),
+                (caller, request) -> handlers.membership().cancel(request));
+        endpoints.unary(
+                ClusterGrpc.getChangeNodeMethod(),
+                request -> List.of(ALTER.cluster()),
+                (caller, request) -> handlers.membership().changeNode(request));
+        endpoints.unary(
+                ClusterGrpc.getRaiseLevelMethod(),
+                request -> List.of(ALTER.cluster()),
+                (caller, request) -> handlers.membership().raiseLevel());
     }
 
-    @Override
-    public void getMetadata(GetMetadataRequest request, StreamObserver<GetMetadataResponse> out) {
-        Calls.answer(
-                "getMetadata",
-                out,
-                () -> request.getUpToDate()
-                        ? handlers.metadata().upToDate(request.getTopicsList())
-                        : handlers.metadata().handle(request.getTopicsList()),
-                ClusterService::metadataResponse,
-                error -> GetMetadataResponse.newBuilder().setError(error).build());
+    private static List<Permission> permissions(GetMetadataRequest request) {
+        return DESCRIBE.topics(request.getTopicsList(), Resource.Topic::new);
     }
 
-    @Override
-    public void getNodeStatus(GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> out) {
-        // The response has no field for an error, so a failure becomes a gRPC status.
-        LocalNodeStatus status = handlers.nodeStatus().handle();
-        out.onNext(statusResponse(status).toBuilder()
-                .setClusterLevel(handlers.clusterLevel().level())
-                .setNewestLevel(Format.NEWEST_LEVEL)
-                .setMaxHeapBytes(Runtime.getRuntime().maxMemory())
-                .setJavaVersion(System.getProperty("java.version"))
-                .build());
-        out.onCompleted();
-    }
-
-    @Override
-    public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> out) {
-        Calls.answer(
-                "createTopic",
-                out,
-                () -> handlers.createTopic()
-                        .handle(new NewTopic(
-                                request.getName(),
-                                request.getPartitions(),
-                                request.getReplicationFactor(),
-                                request.getConfigsMap(),
-                                request.getDryRun())),
-                topic -> CreateTopicResponse.newBuilder()
-                        .setTopic(CommonWire.topic(topic))
-                        .build(),
-                error -> CreateTopicResponse.newBuilder().setError(error).build());
-    }
-
-    @Override
-    public void alterTopic(AlterTopicRequest request, StreamObserver<AlterTopicResponse> out) {
-        Calls.answer(
-                "alterTopic",
-                out,
-                () -> handlers.alterTopic()
-                        .handle(new TopicChange(
-                                request.getName(),
-                                request.getSetConfigsMap(),
-                                Set.copyOf(request.getUnsetConfigsList()),
-                                request.getPartitions(),
-                                request.getAcceptKeyOrderBreak(),
-                                request.getDryRun())),
-                topic -> AlterTopicResponse.newBuilder()
-                        .setTopic(CommonWire.topic(topic))
-                        .build(),
-                error -> AlterTopicResponse.newBuilder().setError(error).build());
-    }
-
-    @Override
-    public void deleteTopic(DeleteTopicRequest request, StreamObserver<DeleteTopicResponse> out) {
-        Calls.answer(
-                "deleteTopic",
-                out,
-                () -> handlers.deleteTopic().handle(request.getName(), request.getDryRun()),
-                topic -> DeleteTopicResponse.getDefaultInstance(),
-                error -> DeleteTopicResponse.newBuilder().setError(error).build());
-    }
-
-    @Override
-    public void getCompaction(GetCompactionRequest request, StreamObserver<GetCompactionResponse> out) {
-        Calls.answer(
-                "getCompaction",
-                out,
-                () -> CompletableFuture.completedFuture(handlers.compaction()
-                        .handle(CommonWire.uuid("topic_id", request.getTopicId()), request.getWithoutDelay())),
-                ClusterService::compactionResponse,
-                error -> GetCompactionResponse.newBuilder().setError(error).build());
-    }
-
-    private static GetCompactionResponse compactionResponse(List<CompactionHandler.Replica> replicas) {
-        GetCompactionResponse.Builder wire = GetCompactionResponse.newBuilder();
-        for (CompactionHandler.Replica replica : replicas) {
-            wire.addReplicas(ReplicaCompaction.newBuilder()
-                    .setPartition(replica.partition())
-                    .setFirstDirtyOffset(replica.status().firstDirtyOffset())
-                    .setTouchableOffset(replica.status().touchableOffset())
-                    .setHighWatermark(replica.status().highWatermark())
-                    .setAsked(replica.status().asked())
-                    .setWorking(replica.status().working()));
+    private static List<Permission> permissions(AlterTopicRequest request) {
+        Permission configs = ALTER_CONFIGS.topic(request.getName());
+        if (request.getPartitions() == 0) {
+            return List.of(configs);
         }
-        return wire.build();
-    }
-
-    @Override
-    public void moveReplicas(MoveReplicasRequest request, StreamObserver<MoveReplicasResponse> out) {
-        Calls.answer(
-                "moveReplicas",
-                out,
-                () -> request.getEvenOut()
-                        ? handlers.membership().evenOut(request.getDryRun())
-                        : handlers.membership().move(MembershipWire.targets(request), request.getDryRun()),
-                moves -> MoveReplicasResponse.newBuilder()
-                        .addAllMoves(MembershipWire.moves(moves))
-                        .build(),
-                error -> MoveReplicasResponse.newBuilder().setError(error).build());
-    }
-
-    @Override
-    public void cancelMove(CancelMoveRequest request, StreamObserver<CancelMoveResponse> out) {
-        Calls.answer(
-                "cancelMove",
-                out,
-                () -> handlers.membership().cancel(request.getTopic(), request.getPartition()),
-                moves -> CancelMoveResponse.getDefaultInstance(),
-                error -> CancelMoveResponse.newBuilder().setError(error).build());
-    }
-
-    @Override
-    public void changeNode(ChangeNodeRequest request, StreamObserver<ChangeNodeResponse> out) {
-        Calls.answer(
-                "changeNode",
-                out,
-                () -> handlers.membership()
-                        .change(request.getNodeId(), MembershipWire.change(request), request.getDryRun()),
-                moves -> ChangeNodeResponse.newBuilder()
-                        .addAllMoves(MembershipWire.moves(moves))
-                        .build(),
-                error -> ChangeNodeResponse.newBuilder().setError(error).build());
-    }
-
-    @Override
-    public void raiseLevel(RaiseLevelRequest request, StreamObserver<RaiseLevelResponse> out) {
-        Calls.answer(
-                "raiseLevel",
-                out,
-                () -> handlers.clusterLevel().raise(),
-                level -> RaiseLevelResponse.newBuilder().setLevel(level).build(),
-                error -> RaiseLevelResponse.newBuilder().setError(error).build());
-    }
-
-    private static GetMetadataResponse metadataResponse(ClusterStatus cluster) {
-        return GetMetadataResponse.newBuilder()
-                .setClusterId(cluster.clusterId())
-                .setNodeId(cluster.nodeId())
-                .setMetadataLeaderId(cluster.metadataLeaderId())
-                .setMetadataVersion(cluster.metadataVersion())
-                .addAllNodes(cluster.nodes().stream().map(MembershipWire::node).toList())
-                .addAllAwaitedNodes(
-                        cluster.awaited().stream().map(MembershipWire::awaited).toList())
-                .addAllMoves(MembershipWire.moves(cluster.moves()))
-                .addAllTopics(
-                        cluster.topics().stream().map(ClusterService::topic).toList())
-                .build();
-    }
-
-    private static TopicInfo topic(ClusterStatus.NamedTopic topic) {
-        if (topic.description() instanceof Answer.Given<TopicStatus> given) {
-            return CommonWire.topic(given.value());
-        }
-        return TopicInfo.newBuilder()
-                .setName(topic.name())
-                .setError(CommonWire.error((Answer.Refused<TopicStatus>) topic.description()))
-                .build();
-    }
-
-    private static GetNodeStatusResponse statusResponse(LocalNodeStatus status) {
-        return GetNodeStatusResponse.newBuilder()
-                .setNodeId(status.nodeId())
-                .setClusterId(status.clusterId())
-                .setVersion(status.version())
-                .setUptimeMs(status.uptime().toMillis())
-                .setPid(status.pid())
-                .setReady(status.ready())
-                .setMetadataLeaderId(status.metadataLeaderId())
-                .addAllReplicas(
-                        status.replicas().stream().map(ClusterService::replica).toList())
-                .addAllNotices(
-                        status.notices().stream().map(ClusterService::notice).toList())
-                .addAllPeers(status.peers().stream().map(ClusterService::peer).toList())
-                .addAllQuarantined(status.quarantined().entrySet().stream()
-                        .map(replica -> QuarantinedReplica.newBuilder()
-                                .setPartition(CommonWire.partitionId(replica.getKey()))
-                                .setReason(replica.getValue())
-                                .build())
-                        .toList())
-                .build();
-    }
-
-    private static Notice notice(StatusNotice notice) {
-        return Notice.newBuilder()
-                .setCode(notice.code().id())
-                .setMessage(notice.message())
-                .setHint(notice.hint())
-                .setOver(notice.over())
-                .build();
-    }
-
-    private static PeerStatus peer(PeerHealth peer) {
-        return PeerStatus.newBuilder()
-                .setNodeId(peer.nodeId())
-                .setSuspected(peer.state() == PeerHealth.State.SUSPECTED)
-                .setQuietMs(peer.quietMs())
-                .setReason(peer.reason())
-                .build();
-    }
-
-    private static ReplicaStatus replica(LocalNodeStatus.Replica replica) {
-        PartitionReplica.Status status = replica.status();
-        return ReplicaStatus.newBuilder()
-                .setPartition(CommonWire.partitionId(replica.partition()))
-                .setLeader(status.leader())
-                .setWritable(status.writable())
-                .setLeaderId(status.leaderId())
-                .setLeaderEpoch(status.leaderEpoch())
-                .setLogStartOffset(status.logStartOffset())
-                .setHighWatermark(status.highWatermark())
-                .setLogEndOffset(status.logEndOffset())
-                .setSizeBytes(status.sizeBytes())
-                .addAllFollowers(status.followers().stream()
-                        .map(follower -> FollowerStatus.newBuilder()
-                                .setNodeId(follower.nodeId())
-                                .setEntriesBehind(follower.entriesBehind())
-                                .setLastContactMs(follower.lastContactMs())
-                                .build())
-                        .toList())
-                .build();
+        Permission partitions = ALTER.topic(request.getName());
+        return request.getSetConfigsCount() + request.getUnsetConfigsCount() == 0
+                ? List.of(partitions)
+                : List.of(partitions, configs);
     }
 }

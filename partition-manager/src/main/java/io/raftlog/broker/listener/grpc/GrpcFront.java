@@ -4,25 +4,26 @@ import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
-import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.raftlog.broker.api.GroupHandlers;
-import io.raftlog.broker.api.Handlers;
+import io.raftlog.broker.api.Api;
 import io.raftlog.broker.listener.network.BoundedAcceptor;
-import io.raftlog.broker.runtime.NodeMeter;
+import io.raftlog.broker.listener.peer.PeerService;
+import io.raftlog.broker.listener.peer.SeedService;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.v1.PeerGrpc;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * The gRPC server for clients.
@@ -66,44 +67,35 @@ public final class GrpcFront implements AutoCloseable {
     /**
      * Starts the server.
      *
-     * @param maxBytesPerStream received from one producer's stream and not yet answered
+     * @param services serve clients; each of their requests passes the {@link Api}
+     * @param peers serves other nodes and bypasses the {@link Api}, as does {@code seeds}
      * @param executor runs the handlers
-     * @param peers serves heartbeats and pre-votes; never delayed by client requests
-     * @param seeds sends replica files to other nodes
      * @throws IOException if the address cannot be bound
      */
     public static GrpcFront start(
             NodeAddress listen,
-            Handlers handlers,
-            GroupHandlers groups,
-            int maxBytesPerStream,
-            Executor executor,
-            PeerService peers,
-            SeedService seeds)
-            throws IOException {
-        return start(listen, handlers, groups, maxBytesPerStream, executor, peers, seeds, new CallLimits());
-    }
-
-    static GrpcFront start(
-            NodeAddress listen,
-            Handlers handlers,
-            GroupHandlers groups,
-            int maxBytesPerStream,
-            Executor executor,
+            String clusterId,
+            ClientServices services,
             PeerService peers,
             SeedService seeds,
-            CallLimits limits)
+            Executor executor)
             throws IOException {
         CallerErrorLogFilter.keepOutOfTheLog();
+        GrpcEndpoints endpoints = services.bind();
+        List<ServerServiceDefinition> all = Stream.concat(
+                        endpoints.services().stream(), Stream.of(peers.bindService(), seeds.bindService()))
+                .map(service -> MessageGuard.around(service, services.api()))
+                .toList();
+        var limits = new CallLimits();
         EventLoopGroup network = new MultiThreadIoEventLoopGroup(
                 new DefaultThreadFactory("raftlog-network", true), NioIoHandler.newFactory());
         try {
-            return new GrpcFront(
-                    server(listen, handlers, groups, maxBytesPerStream, executor, peers, seeds, network, limits)
-                            .start(),
-                    listen,
-                    network,
-                    limits);
+            Server server = builder(listen, executor, network)
+                    .addStreamTracerFactory(limits)
+                    .intercept(new OwnClusterOnly(clusterId))
+                    .addServices(all)
+                    .build();
+            return new GrpcFront(server.start(), listen, network, limits);
         } catch (IOException | RuntimeException e) {
             limits.close();
             network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
@@ -111,19 +103,7 @@ public final class GrpcFront implements AutoCloseable {
         }
     }
 
-    private static Server server(
-            NodeAddress listen,
-            Handlers handlers,
-            GroupHandlers groups,
-            int maxBytesPerStream,
-            Executor executor,
-            PeerService peers,
-            SeedService seeds,
-            EventLoopGroup network,
-            CallLimits limits) {
-        var endpoints = new GrpcEndpoints(groups.api());
-        GroupService.bind(endpoints, groups.groups());
-        TransactionService.bind(endpoints, groups.transactions());
+    private static NettyServerBuilder builder(NodeAddress listen, Executor executor, EventLoopGroup network) {
         return NettyServerBuilder.forAddress(new InetSocketAddress(listen.host(), listen.port()))
                 .channelFactory(() -> new BoundedAcceptor(
                         MAX_CONNECTIONS,
@@ -141,23 +121,7 @@ public final class GrpcFront implements AutoCloseable {
                 .keepAliveTime(KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_ANSWER.toMillis(), TimeUnit.MILLISECONDS)
                 .permitKeepAliveTime(CLIENTS_KEEP_ALIVE_AT_MOST_EVERY.toMillis(), TimeUnit.MILLISECONDS)
-                .permitKeepAliveWithoutCalls(true)
-                .addStreamTracerFactory(limits)
-                .intercept(new OwnClusterOnly(peers.clusterId()))
-                .addService(counted(handlers, new BrokerService(handlers, maxBytesPerStream).bindService()))
-                .addService(counted(handlers, new ClusterService(handlers).bindService()))
-                .addServices(
-                        endpoints.services().stream().map(MessageGuard::around).toList())
-                .addService(MessageGuard.around(peers.bindService()))
-                .addService(MessageGuard.around(seeds.bindService()))
-                .build();
-    }
-
-    private static ServerServiceDefinition counted(Handlers handlers, ServerServiceDefinition service) {
-        ServerServiceDefinition guarded = MessageGuard.around(service);
-        return handlers.meter() == NodeMeter.NONE
-                ? guarded
-                : ServerInterceptors.intercept(guarded, new AnswerCounter(handlers.meter()));
+                .permitKeepAliveWithoutCalls(true);
     }
 
     private static ServerCallExecutorSupplier peersAtOnce(Executor executor) {

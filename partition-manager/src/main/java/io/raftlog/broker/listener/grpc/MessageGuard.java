@@ -10,6 +10,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.raftlog.broker.api.Api;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,9 +26,9 @@ final class MessageGuard {
     /** Takes the place of a message that could not be read. */
     private record Unreadable(Status why) {}
 
-    static ServerServiceDefinition around(ServerServiceDefinition service) {
+    static ServerServiceDefinition around(ServerServiceDefinition service, Api api) {
         List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();
-        service.getMethods().forEach(method -> methods.add(around(method)));
+        service.getMethods().forEach(method -> methods.add(around(method, api)));
         ServiceDescriptor.Builder descriptor =
                 ServiceDescriptor.newBuilder(service.getServiceDescriptor().getName());
         methods.forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
@@ -36,12 +37,12 @@ final class MessageGuard {
         return guarded.build();
     }
 
-    private static <Q, A> ServerMethodDefinition<Object, A> around(ServerMethodDefinition<Q, A> method) {
+    private static <Q, A> ServerMethodDefinition<Object, A> around(ServerMethodDefinition<Q, A> method, Api api) {
         MethodDescriptor<Q, A> descriptor = method.getMethodDescriptor();
         return ServerMethodDefinition.create(
                 descriptor.toBuilder(new Reading<>(descriptor), descriptor.getResponseMarshaller())
                         .build(),
-                new Handler<>(method.getServerCallHandler()));
+                new Handler<>(method.getServerCallHandler(), api));
     }
 
     private record Reading<Q>(MethodDescriptor<Q, ?> method) implements MethodDescriptor.Marshaller<Object> {
@@ -70,12 +71,12 @@ final class MessageGuard {
         }
     }
 
-    private record Handler<Q, A>(ServerCallHandler<Q, A> guarded) implements ServerCallHandler<Object, A> {
+    private record Handler<Q, A>(ServerCallHandler<Q, A> guarded, Api api) implements ServerCallHandler<Object, A> {
         @Override
         @SuppressWarnings("unchecked") // Requests are only ever taken from a call, and are of the type that was read.
         public ServerCall.Listener<Object> startCall(ServerCall<Object, A> call, Metadata headers) {
             ServerCall.Listener<Q> listener = guarded.startCall((ServerCall<Q, A>) (ServerCall<?, A>) call, headers);
-            return new Listener<>(call, listener);
+            return new Listener<>(call, listener, api);
         }
     }
 
@@ -83,9 +84,11 @@ final class MessageGuard {
     private static final class Listener<Q> extends ForwardingServerCallListener<Object> {
         private final ServerCall<Object, ?> call;
         private final ServerCall.Listener<Q> guarded;
+        private final Api api;
         private boolean refused;
 
-        Listener(ServerCall<Object, ?> call, ServerCall.Listener<Q> guarded) {
+        Listener(ServerCall<Object, ?> call, ServerCall.Listener<Q> guarded, Api api) {
+            this.api = api;
             this.call = call;
             this.guarded = guarded;
         }
@@ -103,6 +106,9 @@ final class MessageGuard {
             }
             if (message instanceof Unreadable unreadable) {
                 refused = true;
+                api.countMalformed(
+                        String.valueOf(call.getMethodDescriptor().getBareMethodName()),
+                        unreadable.why().getCode().name());
                 call.close(unreadable.why(), new Metadata());
                 // Tells the handler of an earlier message of this call that it was cancelled.
                 guarded.onCancel();

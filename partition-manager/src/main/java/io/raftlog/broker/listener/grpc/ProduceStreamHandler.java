@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.raftlog.broker.api.ProduceHandler;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.api.Api;
+import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.api.Endpoint;
 import io.raftlog.partition.AppendResult;
-import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.v1.ProduceRequest;
 import io.raftlog.protocol.v1.ProduceResponse;
 import java.util.Collections;
@@ -26,7 +26,9 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
     /** Memory of a request besides its batch. */
     private static final int OVERHEAD_BYTES = 256;
 
-    private final ProduceHandler handler;
+    private final Api api;
+    private final Endpoint<ProduceRequest, List<CompletableFuture<AppendResult.Appended>>> endpoint;
+    private final Caller caller;
     private final ServerCallStreamObserver<ProduceResponse> out;
     private final int maxBytes;
     private long bytes;
@@ -35,8 +37,15 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
     private boolean noMoreRequests;
     private boolean closed;
 
-    ProduceStreamHandler(ProduceHandler handler, ServerCallStreamObserver<ProduceResponse> out, int maxBytes) {
-        this.handler = handler;
+    ProduceStreamHandler(
+            Api api,
+            Endpoint<ProduceRequest, List<CompletableFuture<AppendResult.Appended>>> endpoint,
+            Caller caller,
+            ServerCallStreamObserver<ProduceResponse> out,
+            int maxBytes) {
+        this.api = api;
+        this.endpoint = endpoint;
+        this.caller = caller;
         this.out = out;
         this.maxBytes = maxBytes;
     }
@@ -62,33 +71,21 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
             request.getBatchesList().forEach(batch -> bytes += weight(batch));
             unanswered += count;
         }
-        List<CompletableFuture<Answer<AppendResult.Appended>>> answers = handle(request);
-        for (int i = 0; i < count; i++) {
-            int weight = weight(request.getBatches(i));
-            long correlationId = request.getCorrelationId() + i;
-            answers.get(i).whenComplete((answer, failure) -> {
-                ProduceResponse.Builder response = ProduceResponse.newBuilder().setCorrelationId(correlationId);
-                answer(
-                        weight,
-                        answer != null
-                                ? response(response, answer)
-                                : response.setError(Calls.error("produce", failure))
-                                        .build());
-            });
-        }
+        api.call(endpoint, caller, request)
+                .exceptionally(failure -> Collections.nCopies(count, CompletableFuture.failedFuture(failure)))
+                .thenAccept(results -> {
+                    for (int i = 0; i < count; i++) {
+                        int weight = weight(request.getBatches(i));
+                        long correlationId = request.getCorrelationId() + i;
+                        results.get(i)
+                                .whenComplete((appended, failure) -> answer(
+                                        weight,
+                                        (failure == null ? response(appended) : response(failure))
+                                                .setCorrelationId(correlationId)
+                                                .build()));
+                    }
+                });
         askForNext();
-    }
-
-    private List<CompletableFuture<Answer<AppendResult.Appended>>> handle(ProduceRequest request) {
-        try {
-            return handler.handle(
-                    CommonWire.partitionId(request.getPartition()),
-                    request.getBatchesList().stream()
-                            .map(ByteStrings::arrayBacked)
-                            .toList());
-        } catch (RuntimeException | Error e) {
-            return Collections.nCopies(request.getBatchesCount(), CompletableFuture.failedFuture(e));
-        }
     }
 
     private static int weight(ByteString batch) {
@@ -99,6 +96,7 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
     private synchronized void refuse(String why) {
         if (!closed) {
             closed = true;
+            api.countMalformed(endpoint.name(), Status.Code.INVALID_ARGUMENT.name());
             out.onError(Status.INVALID_ARGUMENT.withDescription(why).asRuntimeException());
         }
     }
@@ -148,16 +146,14 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
         }
     }
 
-    private static ProduceResponse response(ProduceResponse.Builder response, Answer<AppendResult.Appended> answer) {
-        if (answer instanceof Answer.Given<AppendResult.Appended> given) {
-            response.setBaseOffset(given.value().baseOffset())
-                    .setDuplicate(given.value().duplicate())
-                    .setLogStartOffset(given.value().logStartOffset());
-        } else if (answer instanceof Answer.Refused<AppendResult.Appended> refused) {
-            response.setError(CommonWire.error(refused));
-        } else {
-            throw new AssertionError(answer);
-        }
-        return response.build();
+    private static ProduceResponse.Builder response(AppendResult.Appended appended) {
+        return ProduceResponse.newBuilder()
+                .setBaseOffset(appended.baseOffset())
+                .setDuplicate(appended.duplicate())
+                .setLogStartOffset(appended.logStartOffset());
+    }
+
+    private ProduceResponse.Builder response(Throwable failure) {
+        return ProduceResponse.newBuilder().setError(GrpcEndpoints.error(endpoint.name(), failure));
     }
 }

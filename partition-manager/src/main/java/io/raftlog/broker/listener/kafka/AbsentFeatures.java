@@ -19,6 +19,20 @@ import org.jspecify.annotations.Nullable;
 final class AbsentFeatures {
     private static final String NO_USERS = "this version of raftlog has no users and no authentication";
 
+    static final List<ApiKeys> SHARE_GROUPS = List.of(
+            ApiKeys.SHARE_GROUP_HEARTBEAT,
+            ApiKeys.SHARE_GROUP_DESCRIBE,
+            ApiKeys.SHARE_FETCH,
+            ApiKeys.SHARE_ACKNOWLEDGE,
+            ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
+            ApiKeys.ALTER_SHARE_GROUP_OFFSETS,
+            ApiKeys.DELETE_SHARE_GROUP_OFFSETS,
+            ApiKeys.INITIALIZE_SHARE_GROUP_STATE,
+            ApiKeys.READ_SHARE_GROUP_STATE,
+            ApiKeys.WRITE_SHARE_GROUP_STATE,
+            ApiKeys.DELETE_SHARE_GROUP_STATE,
+            ApiKeys.READ_SHARE_GROUP_STATE_SUMMARY);
+
     private AbsentFeatures() {}
 
     static void serveIn(KafkaApis apis) {
@@ -53,18 +67,7 @@ final class AbsentFeatures {
         apis.refuse(
                 Errors.UNSUPPORTED_VERSION,
                 "this version of raftlog has no share groups",
-                ApiKeys.SHARE_GROUP_HEARTBEAT,
-                ApiKeys.SHARE_GROUP_DESCRIBE,
-                ApiKeys.SHARE_FETCH,
-                ApiKeys.SHARE_ACKNOWLEDGE,
-                ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
-                ApiKeys.ALTER_SHARE_GROUP_OFFSETS,
-                ApiKeys.DELETE_SHARE_GROUP_OFFSETS,
-                ApiKeys.INITIALIZE_SHARE_GROUP_STATE,
-                ApiKeys.READ_SHARE_GROUP_STATE,
-                ApiKeys.WRITE_SHARE_GROUP_STATE,
-                ApiKeys.DELETE_SHARE_GROUP_STATE,
-                ApiKeys.READ_SHARE_GROUP_STATE_SUMMARY);
+                SHARE_GROUPS.toArray(ApiKeys[]::new));
         apis.<DescribeUserScramCredentialsRequest>serve(
                 ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS,
                 (context, request) -> CompletableFuture.completedFuture(

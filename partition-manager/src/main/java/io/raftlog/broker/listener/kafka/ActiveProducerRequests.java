@@ -2,11 +2,11 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LatestTransaction;
-import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.PartitionCheckpoint.Producer;
 import io.raftlog.partition.RecentBatch;
 import io.raftlog.protocol.Names;
 import io.raftlog.record.Sequences;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -53,17 +53,16 @@ final class ActiveProducerRequests {
     private PartitionResponse describe(String topic, int partition) {
         var response = new PartitionResponse().setPartitionIndex(partition);
         Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, partition);
-        Optional<LocalPartition> here = id.flatMap(backend.partitions()::find);
+        Optional<Collection<Producer>> producers = id.flatMap(backend.replicas()::producers);
         if (!Names.isName(topic)) {
             return response.setErrorCode(Errors.INVALID_TOPIC_EXCEPTION.code());
         } else if (id.isEmpty()) {
             return response.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
-        } else if (here.isEmpty() || here.get().leadingEpoch() == 0) {
+        } else if (producers.isEmpty()) {
             return response.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
         }
-        return response.setActiveProducers(here.get().producers().stream()
-                .map(ActiveProducerRequests::state)
-                .toList());
+        return response.setActiveProducers(
+                producers.get().stream().map(ActiveProducerRequests::state).toList());
     }
 
     private static ProducerState state(Producer producer) {

@@ -1,14 +1,16 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.CreateTopicHandler.NewTopic;
-import io.raftlog.broker.api.TopicStatus;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.api.Permission;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.MetadataImage;
-import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.CreateTopicRequest;
+import io.raftlog.protocol.v1.CreateTopicResponse;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -28,20 +30,19 @@ final class AutoTopicCreation {
     private static final Duration LEADER_WAIT = Duration.ofSeconds(3);
 
     private final KafkaBackend backend;
-    private final PreferredLeaders leaders;
+
     private final Map<String, CompletableFuture<Void>> inFlight = new ConcurrentHashMap<>();
 
     AutoTopicCreation(KafkaBackend backend) {
         this.backend = backend;
-        this.leaders = new PreferredLeaders(backend);
     }
 
     /** Starts to create those of the topics that are missing and may be created. */
-    void createMissing(Collection<String> names) {
+    void createMissing(Caller caller, Collection<String> names) {
         for (String name : names) {
             CompletableFuture<Void> creation = new CompletableFuture<>();
             if (isCreatable(name) && inFlight.putIfAbsent(name, creation) == null) {
-                create(name).whenComplete((done, failure) -> {
+                create(caller, name).whenComplete((done, failure) -> {
                     inFlight.remove(name);
                     if (failure == null) {
                         creation.complete(null);
@@ -65,26 +66,31 @@ final class AutoTopicCreation {
                 && TopicRequests.holderOfName(name, image).isEmpty();
     }
 
-    private CompletableFuture<Void> create(String name) {
-        return backend.handlers()
-                .createTopic()
-                .handle(new NewTopic(name, 0, 0, Map.of(), false))
-                .thenCompose(answer -> {
-                    if (answer instanceof Answer.Refused<TopicStatus> refused
-                            && refused.refusal().code() != ErrorCode.TOPIC_EXISTS) {
-                        // As in Kafka, the client learns only that the topic is unknown.
-                        LOG.info(
-                                "cannot create topic {} for a client: {}",
-                                name,
-                                KafkaErrors.message(refused.refusal()));
-                        return CompletableFuture.completedFuture(null);
-                    }
-                    // Another node may have been first.
-                    return backend.metadata()
-                            .topic(name)
-                            .thenCompose(found -> found instanceof Answer.Given<RegisteredTopic> topic
-                                    ? leaders.await(topic.value().id(), 0, LEADER_WAIT)
-                                    : CompletableFuture.completedFuture(null));
-                });
+    private CompletableFuture<?> create(Caller caller, String name) {
+        return backend.api()
+                .admit(caller, Permission.Operation.CREATE.topic(name))
+                .map(refusal -> new RequestException(refusal).<CreateTopicResponse>toFuture())
+                .orElseGet(() -> backend.handlers()
+                        .topics()
+                        .create(CreateTopicRequest.newBuilder().setName(name).build(), List.of()))
+                .handle((created, failure) -> failure == null || exists(name, RequestException.unwrap(failure)))
+                .thenCompose(exists -> exists ? awaitLeaders(name) : CompletableFuture.completedFuture(null));
+    }
+
+    /** Another node may have created the topic first. Other failures are only logged: the client sees an unknown topic. */
+    private static boolean exists(String name, RequestException failure) {
+        if (failure.code() != ErrorCode.TOPIC_EXISTS) {
+            LOG.info("cannot create topic {} for a client: {}", name, KafkaErrors.message(failure.refusal()));
+        }
+        return failure.code() == ErrorCode.TOPIC_EXISTS;
+    }
+
+    private CompletableFuture<Void> awaitLeaders(String name) {
+        return ApiResults.attempt(
+                () -> backend.metadata()
+                        .topic(name)
+                        .thenCompose(topic -> backend.leaders().awaitPreferredLeaders(topic.id(), 0, LEADER_WAIT))
+                        .thenRun(() -> {}),
+                deleted -> null);
     }
 }

@@ -2,6 +2,7 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.listener.kafka.ConfigChange.Operation;
 import io.raftlog.broker.listener.kafka.ConfigResources.Setting;
+import io.raftlog.common.Futures;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
@@ -74,7 +75,7 @@ final class ConfigRequests {
                     new ListConfigResourcesResponseData().setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
         }
         return ApiResults.attempt(
-                () -> ApiResults.all((asked.isEmpty() ? supported : Set.copyOf(asked))
+                () -> Futures.all((asked.isEmpty() ? supported : Set.copyOf(asked))
                                 .stream()
                                         .sorted(Comparator.reverseOrder())
                                         .map(this::list)
@@ -108,7 +109,7 @@ final class ConfigRequests {
                                     .setErrorMessage("the request has an unknown resource type"))
                             .toList()));
         }
-        return ApiResults.all(request.resources().stream()
+        return Futures.all(request.resources().stream()
                         .map(resource -> describe(resource, request))
                         .toList())
                 .thenApply(results -> new DescribeConfigsResponseData().setResults(results));
@@ -161,7 +162,7 @@ final class ConfigRequests {
     private CompletableFuture<IncrementalAlterConfigsResponseData> alter(IncrementalAlterConfigsRequestData request) {
         Set<Resource> duplicates =
                 Duplicates.of(request.resources(), entry -> new Resource(entry.resourceType(), entry.resourceName()));
-        return ApiResults.all(request.resources().stream()
+        return Futures.all(request.resources().stream()
                         .map(entry -> alter(
                                         new Resource(entry.resourceType(), entry.resourceName()),
                                         duplicates,
@@ -188,7 +189,7 @@ final class ConfigRequests {
     private CompletableFuture<AlterConfigsResponseData> replace(AlterConfigsRequestData request) {
         Set<Resource> duplicates =
                 Duplicates.of(request.resources(), entry -> new Resource(entry.resourceType(), entry.resourceName()));
-        return ApiResults.all(request.resources().stream()
+        return Futures.all(request.resources().stream()
                         .map(entry -> alter(
                                         new Resource(entry.resourceType(), entry.resourceName()),
                                         duplicates,

@@ -1,8 +1,9 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.listener.kafka.KafkaBackend.Leader;
+import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.model.PartitionId;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -27,15 +28,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 final class ElectionRequests {
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
 
     private final KafkaBackend backend;
 
     ElectionRequests(KafkaBackend backend) {
         this.backend = backend;
     }
-
-    private record Asked(String topic, int partition) {}
 
     void serveIn(KafkaApis apis) {
         apis.<ElectLeadersRequest>serve(ApiKeys.ELECT_LEADERS, (context, request) -> elect(request));
@@ -51,8 +49,7 @@ final class ElectionRequests {
                     .data());
         }
         boolean unclean = request.electionType() == ElectionType.UNCLEAN.value;
-        long deadline = System.nanoTime()
-                + Duration.ofMillis(Math.max(0, request.timeoutMs())).toNanos();
+        Duration timeout = Duration.ofMillis(Math.max(0, request.timeoutMs()));
         MetadataImage image = backend.metadata().image();
         boolean all = request.topicPartitions() == null;
         Stream<TopicPartitions> topics = all
@@ -64,16 +61,16 @@ final class ElectionRequests {
                                                 .boxed()
                                                 .toList()))
                 : request.topicPartitions().stream();
-        return ApiResults.all(topics.map(topic -> elect(topic, all, unclean, deadline))
-                        .toList())
+        return Futures.all(
+                        topics.map(topic -> elect(topic, all, unclean, timeout)).toList())
                 .thenApply(results -> new ElectLeadersResponseData().setReplicaElectionResults(results));
     }
 
     /** @param all whether the request is for all partitions: then those where there is nothing to do are left out */
     private CompletableFuture<ReplicaElectionResult> elect(
-            TopicPartitions topic, boolean all, boolean unclean, long deadline) {
-        return ApiResults.all(topic.partitions().stream()
-                        .map(partition -> elect(new Asked(topic.topic(), partition), unclean, deadline))
+            TopicPartitions topic, boolean all, boolean unclean, Duration timeout) {
+        return Futures.all(topic.partitions().stream()
+                        .map(partition -> elect(topic.topic(), partition, unclean, timeout))
                         .toList())
                 .thenApply(results -> new ReplicaElectionResult()
                         .setTopic(topic.topic())
@@ -82,55 +79,45 @@ final class ElectionRequests {
                                 .toList()));
     }
 
-    private CompletableFuture<PartitionResult> elect(Asked asked, boolean unclean, long deadline) {
+    private CompletableFuture<PartitionResult> elect(String name, int partition, boolean unclean, Duration timeout) {
         Optional<RegisteredTopic> topic = backend.metadata()
                 .image()
-                .topic(asked.topic())
-                .filter(known -> asked.partition() >= 0
-                        && asked.partition() < known.partitions().size());
+                .topic(name)
+                .filter(known ->
+                        partition >= 0 && partition < known.partitions().size());
         if (topic.isEmpty()) {
-            return told(asked, Errors.UNKNOWN_TOPIC_OR_PARTITION, "there is no such partition");
+            return result(partition, Errors.UNKNOWN_TOPIC_OR_PARTITION, "there is no such partition");
         }
-        int preferred = topic.get().partitions().get(asked.partition()).preferredLeader();
-        int leader = leader(topic.get(), asked.partition());
+        PartitionId id = topic.get().partitionId(partition);
+        int preferred = topic.get().partitions().get(partition).preferredLeader();
+        int leader = backend.leaders().leaderId(id);
         if (leader == preferred || (unclean && leader != 0)) {
-            return told(asked, Errors.ELECTION_NOT_NEEDED, "node " + leader + " leads");
+            return result(partition, Errors.ELECTION_NOT_NEEDED, "node " + leader + " leads");
         } else if (unclean) {
-            return told(
-                    asked,
+            return result(
+                    partition,
                     Errors.ELIGIBLE_LEADERS_NOT_AVAILABLE,
                     "a replica that lacks acknowledged records never leads: start a majority of its replicas");
-        } else if (backend.liveness().suspects(preferred)) {
-            return told(
-                    asked, Errors.PREFERRED_LEADER_NOT_AVAILABLE, "node " + preferred + " is not reached: start it");
+        } else if (backend.leaders().isSuspected(preferred)) {
+            return result(
+                    partition,
+                    Errors.PREFERRED_LEADER_NOT_AVAILABLE,
+                    "node " + preferred + " is unreachable: start it");
         }
-        return handover(topic.get(), asked, preferred, deadline);
+        return backend.leaders()
+                .awaitLeader(id, preferred, timeout)
+                .thenCompose(leads -> leads
+                        ? result(partition, Errors.NONE, null)
+                        : result(
+                                partition,
+                                Errors.REQUEST_TIMED_OUT,
+                                "node " + preferred + " does not lead yet; it will once it has caught up"));
     }
 
-    private CompletableFuture<PartitionResult> handover(
-            RegisteredTopic topic, Asked asked, int preferred, long deadline) {
-        if (leader(topic, asked.partition()) == preferred) {
-            return told(asked, Errors.NONE, null);
-        } else if (deadline - System.nanoTime() <= 0) {
-            return told(
-                    asked,
-                    Errors.REQUEST_TIMED_OUT,
-                    "node " + preferred + " does not lead yet; it will once it has caught up and stayed");
-        }
-        CompletableFuture<Void> pause = new CompletableFuture<>();
-        backend.timer().after(LOOK_AGAIN, () -> pause.complete(null));
-        return pause.thenCompose(over -> handover(topic, asked, preferred, deadline));
-    }
-
-    /** 0 if there is none. */
-    private int leader(RegisteredTopic topic, int partition) {
-        return backend.leader(topic.partitionId(partition)).map(Leader::nodeId).orElse(0);
-    }
-
-    private static CompletableFuture<PartitionResult> told(Asked asked, Errors error, @Nullable String why) {
+    private static CompletableFuture<PartitionResult> result(int partition, Errors error, @Nullable String message) {
         return CompletableFuture.completedFuture(new PartitionResult()
-                .setPartitionId(asked.partition())
+                .setPartitionId(partition)
                 .setErrorCode(error.code())
-                .setErrorMessage(why));
+                .setErrorMessage(message));
     }
 }

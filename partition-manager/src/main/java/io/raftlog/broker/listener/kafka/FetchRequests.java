@@ -1,15 +1,15 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.api.Caller;
 import io.raftlog.broker.api.FetchReply;
 import io.raftlog.broker.api.FetchReply.Fetched;
 import io.raftlog.broker.api.FetchRequest.Target;
-import io.raftlog.broker.runtime.Answer;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.EpochEnd;
 import io.raftlog.partition.Isolation;
-import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.PartitionReplica.Status;
+import io.raftlog.protocol.Refusal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,13 +32,14 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves records.
  *
  * <p>Thread-safe.
  */
-final class FetchRequests {
+final class FetchRequests extends KafkaEndpoint {
     private static final short HAS_TOPIC_ID = 13;
     /** From this version on a refusal names the leader, and where it is (KIP-951). */
     private static final short NAMES_LEADER = 16;
@@ -62,18 +63,33 @@ final class FetchRequests {
             new FetchSessions(MOST_PARTITIONS, RandomGenerator.getDefault(), System::nanoTime);
 
     FetchRequests(KafkaBackend backend) {
+        super(ApiKeys.FETCH);
         this.backend = backend;
     }
 
     void serveIn(KafkaApis apis) {
-        apis.<FetchRequest>serveReplies(ApiKeys.FETCH, (context, request) -> fetch(request.data(), request.version()));
+        apis.register(ApiKeys.FETCH, () -> this);
     }
 
-    private CompletableFuture<Reply> fetch(FetchRequestData request, short version) {
+    @Override
+    public CompletableFuture<Reply> handle(Caller caller, KafkaRequest request) {
+        return fetch((FetchRequest) request.body(), Errors.NONE);
+    }
+
+    /** Clients refresh their metadata only after an error for a partition, which can also name the new leader. */
+    @Override
+    CompletableFuture<Reply> notReady(KafkaRequest request, Refusal refusal) {
+        return fetch((FetchRequest) request.body(), KafkaErrors.of(refusal.code()));
+    }
+
+    /** @param refused the error for every valid partition; {@code NONE} to read them */
+    private CompletableFuture<Reply> fetch(FetchRequest body, Errors refused) {
+        FetchRequestData request = body.data();
+        short version = body.version();
         FetchSessions.Begun begun = sessions.begin(request, version >= HAS_TOPIC_ID);
-        if (begun instanceof FetchSessions.Refused refused) {
+        if (begun instanceof FetchSessions.Refused invalid) {
             return CompletableFuture.completedFuture(Reply.of(
-                    new FetchResponseData().setErrorCode(refused.error().code())));
+                    new FetchResponseData().setErrorCode(invalid.error().code())));
         }
         FetchSession session = (FetchSession) begun;
         var response = new FetchResponseData();
@@ -92,7 +108,9 @@ final class FetchRequests {
                 if (id.isEmpty()) {
                     data.setErrorCode(error.code());
                 } else if (error != Errors.NONE) {
-                    refuse(data, id.get(), error, version, response);
+                    setError(data, id.get(), error, version, response);
+                } else if (refused != Errors.NONE) {
+                    setError(data, id.get(), refused, version, response);
                 } else {
                     wanted.add(new Wanted(id.get(), partition, data));
                 }
@@ -130,35 +148,38 @@ final class FetchRequests {
 
     /** Tells a client whose last record is not in this log where the two logs part (KIP-595). */
     private CompletableFuture<?> validateLastFetchedEpoch(Wanted wanted, short version, FetchResponseData response) {
-        FetchPartition asked = wanted.asked();
-        return backend.handlers()
-                .listOffsets()
-                .endOf(wanted.id(), asked.lastFetchedEpoch())
-                .thenAccept(answer -> {
-                    if (!(answer instanceof Answer.Given<Optional<EpochEnd>> given)) {
-                        refuse(wanted.data(), wanted.id(), Errors.NOT_LEADER_OR_FOLLOWER, version, response);
-                        return;
-                    }
-                    EpochEnd end = given.value().orElse(null);
-                    LocalPartition partition =
-                            backend.partitions().find(wanted.id()).orElse(null);
-                    Status status =
-                            partition == null ? null : partition.status().orElse(null);
-                    if (partition == null || status == null) {
-                        refuse(wanted.data(), wanted.id(), Errors.NOT_LEADER_OR_FOLLOWER, version, response);
-                    } else if (end == null || asked.fetchOffset() < status.logStartOffset()) {
-                        refuse(wanted.data(), wanted.id(), Errors.OFFSET_OUT_OF_RANGE, version, response);
-                    } else if (end.epoch() < asked.lastFetchedEpoch() || end.endOffset() < asked.fetchOffset()) {
-                        wanted.data()
-                                .setDivergingEpoch(new EpochEndOffset()
-                                        .setEpoch(end.epoch())
-                                        .setEndOffset(end.endOffset()))
-                                .setHighWatermark(status.highWatermark())
-                                .setLastStableOffset(Math.min(status.highWatermark(), partition.lastStableOffset()))
-                                .setLogStartOffset(status.logStartOffset())
-                                .setAbortedTransactions(null);
+        return ApiResults.attempt(
+                        () -> backend.handlers()
+                                .listOffsets()
+                                .endOf(wanted.id(), wanted.asked().lastFetchedEpoch())
+                                .thenApply(end -> compareLogs(wanted, end.orElse(null))),
+                        error -> Errors.NOT_LEADER_OR_FOLLOWER)
+                .thenAccept(error -> {
+                    if (error != Errors.NONE) {
+                        setError(wanted.data(), wanted.id(), error, version, response);
                     }
                 });
+    }
+
+    /** Returns the partition's error, or sets the diverging epoch if there is one. */
+    private Errors compareLogs(Wanted wanted, @Nullable EpochEnd end) {
+        FetchPartition asked = wanted.asked();
+        Status status = backend.replicas().status(wanted.id()).orElse(null);
+        if (status == null) {
+            return Errors.NOT_LEADER_OR_FOLLOWER;
+        } else if (end == null || asked.fetchOffset() < status.logStartOffset()) {
+            return Errors.OFFSET_OUT_OF_RANGE;
+        } else if (end.epoch() < asked.lastFetchedEpoch() || end.endOffset() < asked.fetchOffset()) {
+            wanted.data()
+                    .setDivergingEpoch(
+                            new EpochEndOffset().setEpoch(end.epoch()).setEndOffset(end.endOffset()))
+                    .setHighWatermark(status.highWatermark())
+                    .setLastStableOffset(
+                            Math.min(status.highWatermark(), backend.replicas().lastStableOffset(wanted.id())))
+                    .setLogStartOffset(status.logStartOffset())
+                    .setAbortedTransactions(null);
+        }
+        return Errors.NONE;
     }
 
     private void read(
@@ -217,10 +238,15 @@ final class FetchRequests {
             Isolation isolation,
             short version,
             FetchResponseData response) {
-        if (fetched.batches() instanceof Answer.Refused<StoredBatches> refused) {
-            refuse(data, fetched.partition(), KafkaErrors.of(refused.refusal().code()), version, response);
-        } else if (fetched.batches() instanceof Answer.Given<StoredBatches> batches) {
-            data.setRecords(new FetchedRecords(batches.value()))
+        if (fetched.failure().isPresent()) {
+            setError(
+                    data,
+                    fetched.partition(),
+                    KafkaErrors.of(fetched.failure().get().code()),
+                    version,
+                    response);
+        } else {
+            data.setRecords(new FetchedRecords(fetched.batches()))
                     .setHighWatermark(fetched.highWatermark())
                     .setLastStableOffset(fetched.lastStableOffset())
                     .setLogStartOffset(fetched.logStartOffset())
@@ -237,12 +263,12 @@ final class FetchRequests {
         }
     }
 
-    private void refuse(PartitionData data, PartitionId id, Errors error, short version, FetchResponseData response) {
+    private void setError(PartitionData data, PartitionId id, Errors error, short version, FetchResponseData response) {
         data.setErrorCode(error.code()).setAbortedTransactions(null);
         if (version < NAMES_LEADER || (error != Errors.NOT_LEADER_OR_FOLLOWER && error != Errors.FENCED_LEADER_EPOCH)) {
             return;
         }
-        backend.leader(id).ifPresent(leader -> {
+        backend.leaders().find(id).ifPresent(leader -> {
             data.setCurrentLeader(
                     new LeaderIdAndEpoch().setLeaderId(leader.nodeId()).setLeaderEpoch(leader.epoch()));
             // The epochs of several partitions are validated at the same time.

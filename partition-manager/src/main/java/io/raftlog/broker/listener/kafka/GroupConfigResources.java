@@ -69,10 +69,7 @@ final class GroupConfigResources implements ConfigResources {
 
     @Override
     public CompletableFuture<?> alter(String groupId, ConfigChange change, boolean validateOnly) {
-        return backend.metadata()
-                .freshImage()
-                .thenApply(ApiResults::valueOf)
-                .thenCompose(image -> alter(groupId, change, image, validateOnly));
+        return backend.metadata().freshImage().thenCompose(image -> alter(groupId, change, image, validateOnly));
     }
 
     /** Names only the keys that the client changes, so that a concurrent change of others is kept. */
@@ -92,7 +89,7 @@ final class GroupConfigResources implements ConfigResources {
                         .collect(Collectors.toSet()));
         Set<String> unset = new HashSet<>(before.keySet());
         unset.removeAll(after.keySet());
-        return backend.coordinators().groups().alterConfigs(image, groupId, set, unset, validateOnly);
+        return backend.handlers().groups().alterConfigs(image, groupId, set, unset, validateOnly);
     }
 
     private static void requireName(String groupId) {

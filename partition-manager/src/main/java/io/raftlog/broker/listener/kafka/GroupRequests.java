@@ -1,5 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.api.Caller;
 import io.raftlog.broker.group.hosted.KafkaGroups;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Broker;
 import io.raftlog.common.Futures;
@@ -91,8 +92,10 @@ final class GroupRequests {
         apis.<StreamsGroupHeartbeatRequest>serve(
                 ApiKeys.STREAMS_GROUP_HEARTBEAT,
                 (context, request) -> groups.streamsHeartbeat(context, request.data())
-                        .thenCompose(result ->
-                                createInternalTopics(result.creatableTopics().values(), result.data())));
+                        .thenCompose(result -> createInternalTopics(
+                                KafkaRequest.caller(context),
+                                result.creatableTopics().values(),
+                                result.data())));
         apis.<ConsumerGroupHeartbeatRequest>serve(
                 ApiKeys.CONSUMER_GROUP_HEARTBEAT,
                 (context, request) -> groups.consumerHeartbeat(context, request.data()));
@@ -159,13 +162,13 @@ final class GroupRequests {
      * to the status that the member logs.
      */
     private CompletableFuture<StreamsGroupHeartbeatResponseData> createInternalTopics(
-            Collection<CreatableTopic> missing, StreamsGroupHeartbeatResponseData response) {
+            Caller caller, Collection<CreatableTopic> missing, StreamsGroupHeartbeatResponseData response) {
         if (missing.isEmpty()) {
             return CompletableFuture.completedFuture(response);
         }
         var request = new CreateTopicsRequestData().setTimeoutMs(CREATE_TOPICS_TIMEOUT_MS);
         missing.forEach(topic -> request.topics().add(topic.duplicate()));
-        return topics.create(request).thenApply(created -> {
+        return topics.createFor(caller, request).thenApply(created -> {
             String failures = created.topics().stream()
                     .filter(topic -> !CREATED.contains(Errors.forCode(topic.errorCode())))
                     .map(topic -> "; cannot create " + topic.name() + ": " + topic.errorMessage())

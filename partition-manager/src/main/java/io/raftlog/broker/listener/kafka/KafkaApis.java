@@ -1,7 +1,7 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.AppendOrder;
-import io.raftlog.broker.runtime.NodeMeter;
+import io.raftlog.broker.api.Api;
+import io.raftlog.broker.api.Caller;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -18,127 +18,89 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
-import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.UpdateFeaturesRequest;
 
 /**
- * The requests that are served, and who answers each. All versions are served that Kafka 4.3 serves.
+ * Maps API keys to endpoints, and passes every request through the {@link Api}. All versions that Kafka 4.3 serves are
+ * served.
  *
- * <p>Filled before the first request comes, thread-safe from then on.
+ * <p>Filled before the first request, and thread-safe from then on.
  */
 final class KafkaApis {
-    /**
-     * A client's request.
-     *
-     * @param order the same for all requests of a connection
-     */
-    record Asked(RequestContext context, AbstractRequest request, AppendOrder order) {
-        ApiKeys api() {
-            return context.header.apiKey();
-        }
-
-        /**
-         * Whether it may begin before an earlier request of its connection is answered. Partitions append batches in the
-         * order in which they get them; but those of a transaction may first wait for it, and others would overtake them.
-         */
-        boolean mayOverlap(Asked earlier) {
-            return request instanceof ProduceRequest next
-                    && earlier.request instanceof ProduceRequest previous
-                    && Objects.equals(next.transactionalId(), previous.transactionalId());
-        }
-    }
-
-    private final Map<ApiKeys, Function<List<Asked>, List<CompletableFuture<Reply>>>> handlers =
-            new EnumMap<>(ApiKeys.class);
-
-    private final NodeMeter meter;
+    private final Map<ApiKeys, Supplier<KafkaEndpoint>> endpoints = new EnumMap<>(ApiKeys.class);
+    private final Api api;
     private final IntSupplier clusterLevel;
 
-    /**
-     * @param meter told of each answer
-     * @param clusterLevel what this node's copy of the metadata says
-     */
-    KafkaApis(NodeMeter meter, IntSupplier clusterLevel) {
-        this.meter = meter;
+    /** @param clusterLevel according to this node's copy of the metadata */
+    KafkaApis(Api api, IntSupplier clusterLevel) {
+        this.api = api;
         this.clusterLevel = clusterLevel;
-        serve(
+        this.<ApiVersionsRequest>serve(
                 ApiKeys.API_VERSIONS,
-                (context, request) ->
-                        CompletableFuture.completedFuture(versions(context.header, (ApiVersionsRequest) request)));
+                (context, request) -> CompletableFuture.completedFuture(versions(context.header, request)));
         this.<UpdateFeaturesRequest>serve(
                 ApiKeys.UPDATE_FEATURES,
                 (context, request) ->
                         CompletableFuture.completedFuture(new Features(clusterLevel.getAsInt()).update(request)));
     }
 
-    /** @param handler answers with a message of the request's kind */
-    <R extends AbstractRequest> void serve(
-            ApiKeys api, BiFunction<RequestContext, R, CompletableFuture<? extends ApiMessage>> handler) {
-        this.<R>serveReplies(
-                api, (context, request) -> handler.apply(context, request).thenApply(Reply::of));
+    /** @param handler returns the response message of this key */
+    <Q extends AbstractRequest> void serve(
+            ApiKeys key, BiFunction<RequestContext, Q, CompletableFuture<? extends ApiMessage>> handler) {
+        KafkaEndpoint endpoint = new KafkaEndpoint(key) {
+            @Override
+            @SuppressWarnings("unchecked") // Kafka's parser chooses the request's class by the same key.
+            public CompletableFuture<Reply> handle(Caller caller, KafkaRequest request) {
+                return handler.apply(request.context(), (Q) request.body()).thenApply(Reply::of);
+            }
+        };
+        register(key, () -> endpoint);
     }
 
-    /** As {@link #serve}, where a reply is more than a message. */
-    @SuppressWarnings("unchecked") // Kafka's parser makes the request's class from the same key.
-    <R extends AbstractRequest> void serveReplies(
-            ApiKeys api, BiFunction<RequestContext, R, CompletableFuture<Reply>> handler) {
-        handlers.put(
-                api,
-                requests -> requests.stream()
-                        .map(asked -> handler.apply(asked.context(), (R) asked.request()))
-                        .toList());
+    /** @param endpoint called once for the requests that a connection starts together */
+    void register(ApiKeys key, Supplier<KafkaEndpoint> endpoint) {
+        endpoints.put(key, endpoint);
     }
 
-    /**
-     * As {@link #serveReplies}, for requests that gain from being handled together.
-     *
-     * @param handler gets those that were read together, in their order, and returns a reply for each
-     */
-    void serveTogether(ApiKeys api, Function<List<Asked>, List<CompletableFuture<Reply>>> handler) {
-        handlers.put(api, handler);
-    }
-
-    /** For what is asked of all brokers of Kafka and does not exist here: its clients know the error and go on. */
-    void refuse(Errors error, String why, ApiKeys... apis) {
-        for (ApiKeys api : apis) {
+    /** Responds to every request with an error, for a feature that does not exist here. */
+    void refuse(Errors error, String message, ApiKeys... keys) {
+        for (ApiKeys key : keys) {
             serve(
-                    api,
+                    key,
                     (context, request) -> CompletableFuture.completedFuture(
-                            request.getErrorResponse(error.exception(why)).data()));
+                            request.getErrorResponse(error.exception(message)).data()));
         }
     }
 
-    /** Whether a request of this kind and version is answered; Kafka closes the connection otherwise, and so do we. */
+    /** Whether this key and version are served. If not, the connection is closed, as in Kafka. */
     boolean serves(RequestHeader header) {
-        return handlers.containsKey(header.apiKey())
+        return endpoints.containsKey(header.apiKey())
                 && (header.isApiVersionSupported() || header.apiKey() == ApiKeys.API_VERSIONS);
     }
 
     /**
-     * Begins requests of one client in their order.
+     * Starts requests of one connection in their order.
      *
-     * @param requests at least one, all of the same kind
-     * @return a reply for each
+     * @param requests at least one, all with the same key
+     * @return a reply for each; cancelling it cancels a long poll
      */
-    List<CompletableFuture<Reply>> handle(List<Asked> requests) {
-        ApiKeys api = requests.get(0).api();
+    List<CompletableFuture<Reply>> handle(List<KafkaRequest> requests) {
         try {
-            List<CompletableFuture<Reply>> replies =
-                    Objects.requireNonNull(handlers.get(api)).apply(requests);
-            if (meter != NodeMeter.NONE) {
-                // Not futures that follow them: the connection cancels these.
-                replies.forEach(reply -> reply.thenAccept(
-                        done -> meter.answered("kafka." + api.name, AnswerError.nameIn(done.message()))));
-            }
+            KafkaEndpoint endpoint =
+                    Objects.requireNonNull(endpoints.get(requests.get(0).key())).get();
+            List<CompletableFuture<Reply>> replies = requests.stream()
+                    .map(request -> api.call(endpoint, KafkaRequest.caller(request.context()), request))
+                    .toList();
+            endpoint.flush();
             return replies;
         } catch (RuntimeException e) {
             return Collections.nCopies(requests.size(), CompletableFuture.failedFuture(e));
         }
     }
 
-    /** A client that asks in a version of the future is told so in version 0, with what there is (KIP-511). */
+    /** An unsupported version gets an error in version 0, with the supported versions (KIP-511). */
     private ApiVersionsResponseData versions(RequestHeader header, ApiVersionsRequest request) {
         var response = new ApiVersionsResponseData();
         if (!header.isApiVersionSupported()) {
@@ -146,18 +108,18 @@ final class KafkaApis {
         } else if (!request.isValid()) {
             return response.setErrorCode(Errors.INVALID_REQUEST.code());
         }
-        for (ApiKeys api : handlers.keySet()) {
+        for (ApiKeys key : endpoints.keySet()) {
             response.apiKeys()
                     .add(new ApiVersion()
-                            .setApiKey(api.id)
-                            .setMinVersion(firstVersion(api))
-                            .setMaxVersion(api.latestVersion(false)));
+                            .setApiKey(key.id)
+                            .setMinVersion(firstVersion(key))
+                            .setMaxVersion(key.latestVersion(false)));
         }
         return new Features(clusterLevel.getAsInt()).addTo(response);
     }
 
     /** librdkafka compresses only for brokers that name version 0 of Produce, although none serves it (KAFKA-18659). */
-    private static short firstVersion(ApiKeys api) {
-        return api == ApiKeys.PRODUCE ? 0 : api.oldestVersion();
+    private static short firstVersion(ApiKeys key) {
+        return key == ApiKeys.PRODUCE ? 0 : key.oldestVersion();
     }
 }

@@ -3,8 +3,8 @@ package io.raftlog.broker.listener.kafka;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.raftlog.broker.api.AppendOrder;
-import io.raftlog.broker.listener.kafka.KafkaApis.Asked;
 import io.raftlog.broker.listener.kafka.RequestFrames.Frame;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A client's connection. Its requests take effect, and are answered, in the order in which they came, as Kafka's protocol
  * promises: a request begins when those before it are answered, also if one of them is a long poll. Only produce requests
- * overlap, see {@link Asked#mayOverlap}.
+ * overlap, see {@link KafkaRequest#mayOverlap}.
  *
  * <p>Nothing is refused for lack of room. The socket is not read while a request waits for its turn or too much is in flight,
  * and TCP slows the client down.
@@ -45,7 +45,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     /** A request must have arrived after so much reading: one that never ends would keep its memory for ever. */
     private static final Duration MAX_ARRIVAL = Duration.ofMinutes(1);
 
-    private record Received(Asked asked, Frame frame) {
+    private record Received(KafkaRequest asked, Frame frame) {
         int bytes() {
             return frame.bytes().capacity();
         }
@@ -137,7 +137,10 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             end(context, "asked for what is not served:", header.apiKey() + " version " + header.apiVersion());
             return false;
         }
-        RequestContext asked = contextOf(context, header);
+        RequestContext asked = contextOf(
+                header,
+                context.channel().id().asShortText(),
+                ((InetSocketAddress) context.channel().remoteAddress()).getAddress());
         AbstractRequest request;
         try {
             request = asked.parseRequest(frame.bytes()).request;
@@ -145,7 +148,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             end(context, "sent a request that cannot be read:", header.apiKey() + ", " + e.getMessage());
             return false;
         }
-        Received next = new Received(new Asked(asked, request, order), frame);
+        Received next = new Received(new KafkaRequest(asked, request, order), frame);
         pipelines |= !queued.isEmpty() || !inFlight.isEmpty();
         queued.add(next);
         unansweredBytes += next.bytes();
@@ -212,12 +215,11 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         return true;
     }
 
-    private static RequestContext contextOf(ChannelHandlerContext context, RequestHeader header) {
-        InetSocketAddress client = (InetSocketAddress) context.channel().remoteAddress();
+    static RequestContext contextOf(RequestHeader header, String connectionId, InetAddress client) {
         return new RequestContext(
                 header,
-                context.channel().id().asShortText(),
-                client.getAddress(),
+                connectionId,
+                client,
                 KafkaPrincipal.ANONYMOUS,
                 ListenerName.forSecurityProtocol(SecurityProtocol.PLAINTEXT),
                 SecurityProtocol.PLAINTEXT,
@@ -225,16 +227,15 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
                 false);
     }
 
-    private static Reply failed(Asked asked, Throwable failure) {
+    private static Reply failed(KafkaRequest asked, Throwable failure) {
         if (!(failure instanceof CancellationException)) {
             LOG.error(
                     "a {} request of client {} failed",
-                    asked.api(),
+                    asked.key(),
                     asked.context().clientId(),
                     failure);
         }
-        var response = asked.request().getErrorResponse(Errors.UNKNOWN_SERVER_ERROR.exception());
-        return response == null ? Reply.CLOSE : Reply.of(response.data());
+        return Reply.error(asked.body(), Errors.UNKNOWN_SERVER_ERROR.exception());
     }
 
     /**
@@ -314,7 +315,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         if (unanswered == 0) {
             return true;
         }
-        Asked oldest =
+        KafkaRequest oldest =
                 (inFlight.isEmpty() ? queued.getFirst() : inFlight.getFirst().request()).asked();
         return unanswered < MAX_UNANSWERED
                 && unansweredBytes < MAX_UNANSWERED_BYTES
@@ -337,7 +338,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             InFlight next = inFlight.remove();
             // Batches stay in their partition's queue. If their memory were released now, clients that connect again
             // and again could fill the heap.
-            if (next.request().asked().api() != ApiKeys.PRODUCE) {
+            if (next.request().asked().key() != ApiKeys.PRODUCE) {
                 next.reply().cancel(false);
             }
             finish(next).thenAccept(reply -> reply.done().run());

@@ -10,7 +10,6 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftlog.broker.config.NodeConfig.KafkaConnections;
 import io.raftlog.broker.listener.network.BoundedAcceptor;
-import io.raftlog.broker.storage.OpenFileLimit;
 import io.raftlog.model.NodeAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -39,36 +38,17 @@ public final class KafkaFront implements AutoCloseable {
 
     /**
      * Begins to serve.
-     *
-     * @param clock for the timeouts of transactions
-     * @throws IOException the address cannot be bound
+     * @param clock the cluster time
+     * @param maxOpenFiles the limit of this process
+     * @throws IOException if the address cannot be bound
      */
-    public static KafkaFront start(NodeAddress listen, InstantSource clock, KafkaBackend backend) throws IOException {
-        KafkaApis apis = new KafkaApis(
-                backend.handlers().meter(), () -> backend.metadata().image().level());
-        new MetadataRequests(backend).serveIn(apis);
-        new TransactionRequests(backend).serveIn(apis);
-        new TransactionListRequests(backend, clock).serveIn(apis);
-        new ProduceRequests(backend).serveIn(apis);
-        new FetchRequests(backend).serveIn(apis);
-        new OffsetRequests(backend).serveIn(apis);
-        var topics = new TopicRequests(backend);
-        topics.serveIn(apis);
-        new GroupRequests(backend, topics).serveIn(apis);
-        new TopicDeletionRequests(backend).serveIn(apis);
-        new TopicPartitionsRequests(backend).serveIn(apis);
-        new ConfigRequests(backend).serveIn(apis);
-        new LogRequests(backend).serveIn(apis);
-        new ReassignmentRequests(backend).serveIn(apis);
-        new ElectionRequests(backend).serveIn(apis);
-        new ActiveProducerRequests(backend).serveIn(apis);
-        new QuorumRequests(backend, clock).serveIn(apis);
-        AbsentFeatures.serveIn(apis);
+    public static KafkaFront start(NodeAddress listen, InstantSource clock, long maxOpenFiles, KafkaBackend backend)
+            throws IOException {
+        KafkaApis apis = apis(backend, clock);
         KafkaConnections limits = backend.config().kafka().orElseThrow().connections();
         int maxConnections = limits.max() > 0
                 ? limits.max()
-                : defaultMaxConnections(
-                        OpenFileLimit.now().most(), Runtime.getRuntime().maxMemory());
+                : defaultMaxConnections(maxOpenFiles, Runtime.getRuntime().maxMemory());
         ClientFaults faults = new ClientFaults();
         RequestMemory memory = new RequestMemory(backend.config().limits().inFlightBytes());
         EventLoopGroup network = new MultiThreadIoEventLoopGroup(
@@ -99,6 +79,30 @@ public final class KafkaFront implements AutoCloseable {
             network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
             throw e instanceof IOException io ? io : new IOException("cannot serve Kafka clients", e);
         }
+    }
+
+    static KafkaApis apis(KafkaBackend backend, InstantSource clock) {
+        KafkaApis apis =
+                new KafkaApis(backend.api(), () -> backend.metadata().image().level());
+        new MetadataRequests(backend).serveIn(apis);
+        new TransactionRequests(backend).serveIn(apis);
+        new TransactionListRequests(backend, clock).serveIn(apis);
+        new ProduceRequests(backend).serveIn(apis);
+        new FetchRequests(backend).serveIn(apis);
+        new OffsetRequests(backend).serveIn(apis);
+        var topics = new TopicRequests(backend);
+        topics.serveIn(apis);
+        new GroupRequests(backend, topics).serveIn(apis);
+        new TopicDeletionRequests(backend).serveIn(apis);
+        new TopicPartitionsRequests(backend).serveIn(apis);
+        new ConfigRequests(backend).serveIn(apis);
+        new LogRequests(backend).serveIn(apis);
+        new ReassignmentRequests(backend).serveIn(apis);
+        new ElectionRequests(backend).serveIn(apis);
+        new ActiveProducerRequests(backend).serveIn(apis);
+        new QuorumRequests(backend, clock).serveIn(apis);
+        AbsentFeatures.serveIn(apis);
+        return apis;
     }
 
     /** The other half of the files is for replicas and the other ports. */

@@ -1,10 +1,9 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.runtime.Answer;
-import io.raftlog.broker.storage.DiskUsage;
+import io.raftlog.broker.api.ReplicaHandler;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
-import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.PartitionReplica;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -96,18 +95,18 @@ final class LogRequests {
         long before = partition.offset() == DeleteRecordsRequest.HIGH_WATERMARK
                 ? highWatermark(id.get())
                 : partition.offset();
-        return backend.handlers().trim().handle(id.get(), before).thenAccept(answer -> {
-            if (answer instanceof Answer.Given<Long> start) {
-                result.setLowWatermark(start.value());
-            } else if (answer instanceof Answer.Refused<Long> refused) {
-                result.setErrorCode(KafkaErrors.of(refused.refusal().code()).code());
-            }
-        });
+        return backend.replicas()
+                .trim(id.get(), before)
+                .handle((logStart, failure) -> failure == null
+                        ? result.setLowWatermark(logStart)
+                        : result.setErrorCode(
+                                KafkaErrors.of(RequestException.unwrap(failure).code())
+                                        .code()));
     }
 
     /** Kafka's rules. Those of {@code raftlog topic trim} allow a compacted topic, since a restore needs that. */
     private Errors check(PartitionId id, long offset) {
-        if (backend.leadingEpoch(id) == 0) {
+        if (backend.replicas().leadingEpoch(id) == 0) {
             return Errors.NOT_LEADER_OR_FOLLOWER;
         }
         if (backend.metadata()
@@ -122,9 +121,8 @@ final class LogRequests {
 
     /** 0 where there is no replica: the request is refused there anyway. */
     private long highWatermark(PartitionId id) {
-        return backend.partitions()
-                .find(id)
-                .flatMap(LocalPartition::status)
+        return backend.replicas()
+                .status(id)
                 .map(PartitionReplica.Status::highWatermark)
                 .orElse(0L);
     }
@@ -150,8 +148,8 @@ final class LogRequests {
             }
         }
         try {
-            DiskUsage disk = DiskUsage.of(directory);
-            return result.setTotalBytes(disk.total()).setUsableBytes(disk.free());
+            ReplicaHandler.Disk disk = backend.replicas().disk();
+            return result.setTotalBytes(disk.totalBytes()).setUsableBytes(disk.freeBytes());
         } catch (IOException e) {
             return result.setErrorCode(Errors.KAFKA_STORAGE_ERROR.code());
         }
@@ -187,13 +185,12 @@ final class LogRequests {
         } else if (id.isEmpty()) {
             return Errors.UNKNOWN_TOPIC_OR_PARTITION;
         }
-        return backend.partitions().find(id.get()).isPresent() ? Errors.NONE : Errors.REPLICA_NOT_AVAILABLE;
+        return backend.replicas().status(id.get()).isPresent() ? Errors.NONE : Errors.REPLICA_NOT_AVAILABLE;
     }
 
     private Optional<DescribeLogDirsPartition> size(PartitionId id) {
-        return backend.partitions()
-                .find(id)
-                .flatMap(LocalPartition::status)
+        return backend.replicas()
+                .status(id)
                 .map(status -> new DescribeLogDirsPartition()
                         .setPartitionIndex(id.partition())
                         .setPartitionSize(status.sizeBytes()));

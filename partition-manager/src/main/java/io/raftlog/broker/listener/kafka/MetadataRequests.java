@@ -1,5 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.api.Caller;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Broker;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Layout;
 import io.raftlog.metadata.MetadataImage;
@@ -41,23 +42,24 @@ final class MetadataRequests {
     private static final short FIRST_VERSION_WITH_IDS = 12;
 
     private final KafkaBackend backend;
-    private final LeaderSearch search;
+
     private final AutoTopicCreation creation;
 
     MetadataRequests(KafkaBackend backend) {
         this.backend = backend;
-        this.search = new LeaderSearch(backend);
+
         this.creation = new AutoTopicCreation(backend);
     }
 
     void serveIn(KafkaApis apis) {
-        apis.<MetadataRequest>serve(ApiKeys.METADATA, (context, request) -> metadata(request));
+        apis.<MetadataRequest>serve(
+                ApiKeys.METADATA, (context, request) -> metadata(KafkaRequest.caller(context), request));
         apis.<DescribeClusterRequest>serve(
                 ApiKeys.DESCRIBE_CLUSTER,
                 (context, request) -> CompletableFuture.completedFuture(cluster(request.data())));
     }
 
-    private CompletableFuture<MetadataResponseData> metadata(MetadataRequest request) {
+    private CompletableFuture<MetadataResponseData> metadata(Caller caller, MetadataRequest request) {
         if (request.isAllTopics()) {
             return CompletableFuture.completedFuture(answer(
                     request,
@@ -78,14 +80,16 @@ final class MetadataRequests {
                     request.getErrorResponse(Errors.INVALID_REQUEST.exception()).data());
         }
         // Kafka ignores the names in a request that has ids.
-        return ids.isEmpty() ? byName(request, names) : byId(request, ids);
+        return ids.isEmpty() ? byName(caller, request, names) : byId(request, ids);
     }
 
-    private CompletableFuture<MetadataResponseData> byName(MetadataRequest request, List<String> names) {
-        return backend.imageWith(names)
+    private CompletableFuture<MetadataResponseData> byName(Caller caller, MetadataRequest request, List<String> names) {
+        return backend.metadata()
+                .imageWith(names)
                 .thenCompose(image -> {
-                    if (request.allowAutoTopicCreation() && backend.createsTopics()) {
-                        creation.createMissing(names);
+                    if (request.allowAutoTopicCreation()
+                            && backend.config().kafka().orElseThrow().createsTopics()) {
+                        creation.createMissing(caller, names);
                     }
                     return creation.finished(names);
                 })
@@ -100,7 +104,9 @@ final class MetadataRequests {
         boolean known = ids.stream().allMatch(id -> backend.topic(null, id).isPresent());
         CompletableFuture<?> lookedUp = known
                 ? CompletableFuture.completedFuture(null)
-                : backend.metadata().freshImage();
+                : backend.metadata()
+                        .freshImage()
+                        .exceptionally(failure -> backend.metadata().image());
         return lookedUp.thenCompose(done ->
                         withLeaders(image -> ids.stream().map(id -> image.topic(KafkaBackend.uuid(id)))))
                 .thenApply(image -> answer(
@@ -114,7 +120,8 @@ final class MetadataRequests {
     /** The image to answer from, once the topics have leaders. */
     private CompletableFuture<MetadataImage> withLeaders(
             Function<MetadataImage, Stream<Optional<RegisteredTopic>>> topics) {
-        return search.led(
+        return backend.leaders()
+                .awaitLiveLeaders(
                         topics.apply(backend.metadata().image())
                                 .flatMap(Optional::stream)
                                 .toList(),
@@ -125,7 +132,7 @@ final class MetadataRequests {
     private MetadataResponseData answer(MetadataRequest request, Stream<MetadataResponseTopic> topics) {
         List<Broker> brokers = backend.brokers();
         var response = new MetadataResponseData()
-                .setClusterId(backend.clusterId())
+                .setClusterId(backend.config().clusterId())
                 .setControllerId(controller(brokers))
                 .setClusterAuthorizedOperations(
                         AuthorizedOperations.CLUSTER.field(request.data().includeClusterAuthorizedOperations()));
@@ -201,7 +208,7 @@ final class MetadataRequests {
         }
         List<Broker> brokers = backend.brokers();
         var response = new DescribeClusterResponseData()
-                .setClusterId(backend.clusterId())
+                .setClusterId(backend.config().clusterId())
                 .setControllerId(controller(brokers))
                 .setClusterAuthorizedOperations(
                         AuthorizedOperations.CLUSTER.field(request.includeClusterAuthorizedOperations()))

@@ -1,9 +1,8 @@
 package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.cluster.OffsetPosition;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.model.PartitionId;
-import io.raftlog.partition.EpochEnd;
 import io.raftlog.partition.Isolation;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
 import java.util.ArrayList;
@@ -106,7 +105,10 @@ final class OffsetRequests {
         return backend.handlers()
                 .listOffsets()
                 .handle(id.orElseThrow(), position(timestamp, isolation))
-                .thenAccept(answer -> fill(response, answer, id.get(), timestamp, request.version()));
+                .handle((found, failure) -> failure == null
+                        ? fill(response, found, id.get(), timestamp, request.version())
+                        : response.setErrorCode(error(RequestException.unwrap(failure), request.version())
+                                .code()));
     }
 
     private Errors check(Optional<PartitionId> id, int currentLeaderEpoch) {
@@ -128,33 +130,29 @@ final class OffsetRequests {
         }
     }
 
-    private void fill(
-            ListOffsetsPartitionResponse response,
-            Answer<TimedOffset> answer,
-            PartitionId id,
-            long timestamp,
-            short version) {
-        // As in Kafka without remote storage, there is no such offset.
+    private static Errors error(RequestException failure, short version) {
+        Errors error = KafkaErrors.of(failure.code());
+        return error == Errors.OFFSET_NOT_AVAILABLE && version < HAS_OFFSET_NOT_AVAILABLE
+                ? Errors.LEADER_NOT_AVAILABLE
+                : error;
+    }
+
+    private ListOffsetsPartitionResponse fill(
+            ListOffsetsPartitionResponse response, TimedOffset found, PartitionId id, long timestamp, short version) {
+        // As in a Kafka without remote storage, these offsets do not exist.
         boolean remote = timestamp == ListOffsetsRequest.LATEST_TIERED_TIMESTAMP
                 || timestamp == ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP;
-        if (answer instanceof Answer.Refused<TimedOffset> refused) {
-            Errors error = KafkaErrors.of(refused.refusal().code());
-            boolean tooNew = error == Errors.OFFSET_NOT_AVAILABLE && version < HAS_OFFSET_NOT_AVAILABLE;
-            response.setErrorCode((tooNew ? Errors.LEADER_NOT_AVAILABLE : error).code());
-        } else if (answer instanceof Answer.Given<TimedOffset> found
-                && found.value().offset() >= 0
-                && !remote) {
-            long offset = found.value().offset();
-            response.setOffset(offset).setTimestamp(found.value().timestamp());
-            int leaderEpoch = backend.leadingEpoch(id);
-            if (version >= HAS_LEADER_EPOCH && leaderEpoch != 0) {
-                response.setLeaderEpoch(backend.partitions()
-                        .find(id)
-                        .filter(partition -> timestamp != ListOffsetsRequest.LATEST_TIMESTAMP)
-                        .map(partition -> partition.epochAt(offset, leaderEpoch))
-                        .orElse(leaderEpoch));
-            }
+        if (found.offset() < 0 || remote) {
+            return response;
         }
+        int leaderEpoch = backend.replicas().leadingEpoch(id);
+        if (version >= HAS_LEADER_EPOCH && leaderEpoch != 0) {
+            response.setLeaderEpoch(
+                    timestamp == ListOffsetsRequest.LATEST_TIMESTAMP
+                            ? leaderEpoch
+                            : backend.replicas().epochAt(id, found.offset(), leaderEpoch));
+        }
+        return response.setOffset(found.offset()).setTimestamp(found.timestamp());
     }
 
     private CompletableFuture<OffsetForLeaderEpochResponseData> epochs(OffsetForLeaderEpochRequestData request) {
@@ -179,19 +177,15 @@ final class OffsetRequests {
             response.setErrorCode(invalid.code());
             return DONE;
         }
-        return backend.handlers()
-                .listOffsets()
-                .endOf(id.orElseThrow(), asked.leaderEpoch())
-                .thenAccept(answer -> {
-                    if (answer instanceof Answer.Given<Optional<EpochEnd>> given) {
-                        given.value()
-                                .ifPresent(end ->
-                                        response.setLeaderEpoch(end.epoch()).setEndOffset(end.endOffset()));
-                    } else {
-                        // Also if the leadership is not confirmed: all clients retry after this error, not all after
-                        // others.
-                        response.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
-                    }
-                });
+        return ApiResults.attempt(
+                () -> backend.handlers()
+                        .listOffsets()
+                        .endOf(id.orElseThrow(), asked.leaderEpoch())
+                        .thenApply(found -> found.map(end ->
+                                        response.setLeaderEpoch(end.epoch()).setEndOffset(end.endOffset()))
+                                .orElse(response)),
+                // This is the only error after which all clients retry, so it also stands for an unconfirmed
+                // leadership.
+                error -> response.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code()));
     }
 }

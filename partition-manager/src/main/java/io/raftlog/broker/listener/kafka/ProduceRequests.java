@@ -1,13 +1,11 @@
 package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.AppendOrder;
-import io.raftlog.broker.listener.kafka.KafkaApis.Asked;
-import io.raftlog.broker.listener.kafka.KafkaBackend.Leader;
-import io.raftlog.broker.runtime.Answer;
-import io.raftlog.broker.transaction.TransactionGate;
+import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;
-import io.raftlog.partition.LocalPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.record.CorruptBatchException;
@@ -71,23 +69,44 @@ final class ProduceRequests {
     }
 
     void serveIn(KafkaApis apis) {
-        apis.serveTogether(ApiKeys.PRODUCE, this::produce);
+        apis.register(ApiKeys.PRODUCE, Round::new);
     }
 
-    private record Append(ByteBuffer batch, CompletableFuture<Answer<AppendResult.Appended>> answer) {}
+    private record Append(ByteBuffer batch, CompletableFuture<AppendResult.Appended> result) {}
 
-    /** All batches of a partition are handed over at once, so that they become one entry of the Raft log if they fit. */
-    private List<CompletableFuture<Reply>> produce(List<Asked> asked) {
-        AppendOrder order = asked.get(0).order();
-        List<ProduceRequest> requests =
-                asked.stream().map(one -> (ProduceRequest) one.request()).toList();
-        Map<PartitionId, List<Append>> appends = new LinkedHashMap<>();
-        List<CompletableFuture<Reply>> replies = requests.stream()
-                .map(request -> produce(request, appends, order))
-                .toList();
-        appends.forEach((id, batches) -> append(id, batches, order));
-        requests.forEach(this::enlist);
-        return replies;
+    /**
+     * The requests that a connection starts together. All their batches for a partition are appended at once, so that they
+     * can share one entry of the Raft log.
+     */
+    private final class Round extends KafkaEndpoint {
+        private final Map<PartitionId, List<Append>> appends = new LinkedHashMap<>();
+        private final List<KafkaRequest> admitted = new ArrayList<>();
+
+        Round() {
+            super(ApiKeys.PRODUCE);
+        }
+
+        @Override
+        public CompletableFuture<Reply> handle(Caller caller, KafkaRequest request) {
+            admitted.add(request);
+            return produce((ProduceRequest) request.body(), appends, request.order());
+        }
+
+        /** The node may be ready for the next request, whose batches must not overtake these. */
+        @Override
+        CompletableFuture<Reply> notReady(KafkaRequest request, Refusal refusal) {
+            Map<PartitionId, List<Append>> refused = new LinkedHashMap<>();
+            CompletableFuture<Reply> reply = produce((ProduceRequest) request.body(), refused, request.order());
+            refused.forEach((id, batches) -> forward(
+                    backend.handlers().produce().refuse(id, buffers(batches), request.order(), refusal), batches));
+            return reply;
+        }
+
+        @Override
+        void flush() {
+            appends.forEach((id, batches) -> append(id, batches, admitted.get(0).order()));
+            admitted.forEach(request -> enlist((ProduceRequest) request.body()));
+        }
     }
 
     /** Has the request's partitions added to its transaction, or verified. Called when its batches wait for that. */
@@ -106,29 +125,18 @@ final class ProduceRequests {
                 batch = batch == null ? readable(batch(partition)) : batch;
             }
         }
-        TransactionGate gate = backend.transactionGate();
         if (batch != null && request.version() >= LEADER_ENLISTS) {
-            gate.enlist(transactionalId, batch.producerId(), batch.producerEpoch(), partitions);
+            backend.transactionalProduce().enlist(transactionalId, batch, partitions);
         } else if (batch != null) {
-            gate.verify(
-                    transactionalId,
-                    batch.producerId(),
-                    batch.producerEpoch(),
-                    partitions,
-                    backend.metadata()::caughtUp);
+            backend.transactionalProduce().verify(transactionalId, batch, partitions);
         }
     }
 
-    /** A producer id never moves to another transactional id, so this node's copy may be behind. */
     private boolean isOfAnotherId(ByteBuffer batch, @Nullable String transactionalId) {
         return transactionalId != null
                 && isTransactional(batch)
-                && backend.coordinators()
-                        .transactions()
-                        .replica()
-                        .ofProducer(RecordBatch.of(batch).producerId())
-                        .filter(known -> !known.id().equals(transactionalId))
-                        .isPresent();
+                && backend.transactionalProduce()
+                        .belongsToAnotherId(RecordBatch.of(batch).producerId(), transactionalId);
     }
 
     private static boolean isTransactional(ByteBuffer bytes) {
@@ -153,22 +161,26 @@ final class ProduceRequests {
 
     private void append(PartitionId id, List<Append> appends, AppendOrder order) {
         try {
-            List<CompletableFuture<Answer<AppendResult.Appended>>> answers = backend.handlers()
-                    .produce()
-                    .handle(id, appends.stream().map(Append::batch).toList(), order);
-            for (int i = 0; i < appends.size(); i++) {
-                CompletableFuture<Answer<AppendResult.Appended>> told =
-                        appends.get(i).answer();
-                answers.get(i).whenComplete((answer, failure) -> {
-                    if (failure == null) {
-                        told.complete(answer);
-                    } else {
-                        told.completeExceptionally(failure);
-                    }
-                });
-            }
+            forward(backend.handlers().produce().append(id, buffers(appends), order), appends);
         } catch (RuntimeException e) {
-            appends.forEach(append -> append.answer().completeExceptionally(e));
+            appends.forEach(append -> append.result().completeExceptionally(e));
+        }
+    }
+
+    private static List<ByteBuffer> buffers(List<Append> appends) {
+        return appends.stream().map(Append::batch).toList();
+    }
+
+    private static void forward(List<CompletableFuture<AppendResult.Appended>> results, List<Append> appends) {
+        for (int i = 0; i < appends.size(); i++) {
+            CompletableFuture<AppendResult.Appended> target = appends.get(i).result();
+            results.get(i).whenComplete((appended, failure) -> {
+                if (failure == null) {
+                    target.complete(appended);
+                } else {
+                    target.completeExceptionally(failure);
+                }
+            });
         }
     }
 
@@ -197,7 +209,7 @@ final class ProduceRequests {
                 } else if (isOfAnotherId(batch(partition), request.transactionalId())) {
                     response.setErrorCode(Errors.INVALID_PRODUCER_ID_MAPPING.code());
                 } else {
-                    answered.add(append(topic, partition, request, response, appends));
+                    answered.add(collect(topic, partition, request, response, appends));
                 }
             }
         }
@@ -243,7 +255,7 @@ final class ProduceRequests {
         return response;
     }
 
-    private CompletableFuture<?> append(
+    private CompletableFuture<?> collect(
             TopicProduceData topic,
             PartitionProduceData partition,
             ProduceRequest request,
@@ -266,19 +278,16 @@ final class ProduceRequests {
         }
         Append append = new Append(batch(partition), new CompletableFuture<>());
         appends.computeIfAbsent(id.get(), none -> new ArrayList<>()).add(append);
-        return append.answer().thenAccept(answer -> {
-            if (answer instanceof Answer.Given<AppendResult.Appended> appended) {
-                response.setBaseOffset(appended.value().baseOffset())
-                        .setLogAppendTimeMs(appended.value().logAppendTime())
-                        .setLogStartOffset(appended.value().logStartOffset());
-            } else if (answer instanceof Answer.Refused<AppendResult.Appended> refused) {
-                refuse(
-                        id.get(),
-                        append.batch(),
-                        resumable(id.get(), append.batch(), refused.refusal(), version),
-                        version,
-                        response);
+        return append.result().handle((appended, failure) -> {
+            if (failure == null) {
+                return response.setBaseOffset(appended.baseOffset())
+                        .setLogAppendTimeMs(appended.logAppendTime())
+                        .setLogStartOffset(appended.logStartOffset());
             }
+            Refusal refusal = resumable(
+                    id.get(), append.batch(), RequestException.unwrap(failure).refusal(), version);
+            setError(id.get(), append.batch(), refusal, version, response);
+            return response;
         });
     }
 
@@ -295,7 +304,7 @@ final class ProduceRequests {
             // Each transaction has an epoch of its own, which begins at sequence 0.
             return Refusal.of(ErrorCode.OUT_OF_ORDER_SEQUENCE, refusal.message());
         }
-        backend.partitions().find(id).ifPresent(partition -> partition.allowResumption(batch.producerId()));
+        backend.handlers().produce().allowResumption(id, batch.producerId());
         return Refusal.of(ErrorCode.BUSY, refusal.message() + "; its oldest batch is taken when it is sent again");
     }
 
@@ -321,7 +330,7 @@ final class ProduceRequests {
                 : KafkaErrors.of(code);
     }
 
-    private void refuse(
+    private void setError(
             PartitionId id, ByteBuffer batch, Refusal refusal, short version, PartitionProduceResponse response) {
         Errors error = error(refusal.code(), batch, version);
         response.setErrorCode(error.code());
@@ -334,18 +343,17 @@ final class ProduceRequests {
                             .toList());
         }
         // Kafka leaves it out if it refuses a batch unread.
-        backend.partitions()
-                .find(id)
-                .filter(partition -> error != Errors.MESSAGE_TOO_LARGE && error != Errors.CORRUPT_MESSAGE)
-                .filter(partition -> !(OF_TRANSACTIONS.contains(refusal.code()) && isTransactional(batch)))
-                .flatMap(LocalPartition::status)
+        backend.replicas()
+                .status(id)
+                .filter(status -> error != Errors.MESSAGE_TOO_LARGE && error != Errors.CORRUPT_MESSAGE)
+                .filter(status -> !(OF_TRANSACTIONS.contains(refusal.code()) && isTransactional(batch)))
                 .ifPresent(status -> response.setLogStartOffset(status.logStartOffset()));
         if (version >= NAMES_LEADER && error == Errors.NOT_LEADER_OR_FOLLOWER) {
-            backend.leader(id).ifPresent(leader -> response.setCurrentLeader(named(leader)));
+            backend.leaders().find(id).ifPresent(leader -> response.setCurrentLeader(named(leader)));
         }
     }
 
-    private static LeaderIdAndEpoch named(Leader leader) {
+    private static LeaderIdAndEpoch named(LeaderAndEpoch leader) {
         return new LeaderIdAndEpoch().setLeaderId(leader.nodeId()).setLeaderEpoch(leader.epoch());
     }
 }

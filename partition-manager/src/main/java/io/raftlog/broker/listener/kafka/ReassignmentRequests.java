@@ -1,13 +1,15 @@
 package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.MembershipHandler;
-import io.raftlog.broker.api.NodeStateRequest;
-import io.raftlog.broker.api.ReplicaMoveStatus;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.CancelMoveRequest;
+import io.raftlog.protocol.v1.ChangeNodeRequest;
+import io.raftlog.protocol.v1.MoveReplicasRequest;
+import io.raftlog.protocol.v1.ReplicaMove;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,6 +32,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AlterPartitionReassignmentsRequest;
 import org.apache.kafka.common.requests.ListPartitionReassignmentsRequest;
 import org.apache.kafka.common.requests.UnregisterBrokerRequest;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Moves replicas to other nodes, and tells which are on their way. Removes nodes that have none left.
@@ -57,20 +60,22 @@ final class ReassignmentRequests {
 
     /** Refused while it holds replicas: they have to be moved before, as with Kafka, or their partitions lack one. */
     private CompletableFuture<UnregisterBrokerResponseData> remove(int node) {
+        var request = ChangeNodeRequest.newBuilder()
+                .setNodeId(node)
+                .setChange(ChangeNodeRequest.Change.REMOVE)
+                .build();
         return backend.handlers()
                 .membership()
-                .change(node, NodeStateRequest.REMOVE, false)
-                .thenApply(answer -> {
-                    var response = new UnregisterBrokerResponseData();
-                    if (answer instanceof Answer.Refused<List<ReplicaMoveStatus>> refused) {
-                        Refusal why = refused.refusal();
-                        response.setErrorCode((why.code() == ErrorCode.UNKNOWN_NODE
-                                                ? Errors.BROKER_ID_NOT_REGISTERED
-                                                : KafkaErrors.ofController(why.code()))
-                                        .code())
-                                .setErrorMessage(KafkaErrors.message(why));
-                    }
-                    return response;
+                .changeNode(request)
+                .thenApply(removed -> new UnregisterBrokerResponseData())
+                .exceptionally(failure -> {
+                    Refusal refusal = RequestException.unwrap(failure).refusal();
+                    Errors error = refusal.code() == ErrorCode.UNKNOWN_NODE
+                            ? Errors.BROKER_ID_NOT_REGISTERED
+                            : KafkaErrors.ofController(refusal.code());
+                    return new UnregisterBrokerResponseData()
+                            .setErrorCode(error.code())
+                            .setErrorMessage(KafkaErrors.message(refusal));
                 });
     }
 
@@ -96,9 +101,7 @@ final class ReassignmentRequests {
 
     /** @param topics null for all */
     private static boolean isAsked(
-            @org.jspecify.annotations.Nullable List<ListPartitionReassignmentsTopics> topics,
-            String name,
-            int partition) {
+            @Nullable List<ListPartitionReassignmentsTopics> topics, String name, int partition) {
         return topics == null
                 || topics.stream()
                         .anyMatch(topic -> topic.name().equals(name)
@@ -157,16 +160,20 @@ final class ReassignmentRequests {
                     (exists ? Errors.NO_REASSIGNMENT_IN_PROGRESS : Errors.UNKNOWN_TOPIC_OR_PARTITION).code());
             return CompletableFuture.completedFuture(null);
         }
-        return (target == null
-                        ? membership.cancel(topic, index)
-                        : membership.move(List.of(new MembershipHandler.Target(topic, index, target)), false))
-                .thenAccept(answer -> {
-                    if (answer instanceof Answer.Refused<List<ReplicaMoveStatus>> refused) {
-                        Refusal why = refused.refusal();
-                        result.setErrorCode(KafkaErrors.ofController(why.code()).code())
-                                .setErrorMessage(KafkaErrors.message(why));
-                    }
-                });
+        return ApiResults.attempt(
+                () -> (target == null
+                                ? membership.cancel(CancelMoveRequest.newBuilder()
+                                        .setTopic(topic)
+                                        .setPartition(index)
+                                        .build())
+                                : membership.move(MoveReplicasRequest.newBuilder()
+                                        .addMoves(ReplicaMove.newBuilder()
+                                                .setTopic(topic)
+                                                .setPartition(index)
+                                                .addAllTo(target))
+                                        .build()))
+                        .thenApply(started -> result),
+                error -> result.setErrorCode(error.error().code()).setErrorMessage(error.message()));
     }
 
     private boolean isMoving(String topic, int partition) {

@@ -1,6 +1,8 @@
 package io.raftlog.broker.listener.kafka;
 
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.requests.AbstractRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +19,12 @@ record Reply(@Nullable ApiMessage message, boolean closes, Runnable done) {
 
     /** In place of an error that the client did not want to be told. */
     static final Reply CLOSE = new Reply(null, true, () -> {});
+
+    /** Kafka's error response to a request. A produce request with {@code acks=0} has none. */
+    static Reply error(AbstractRequest request, ApiException error) {
+        var response = request.getErrorResponse(error);
+        return response == null ? CLOSE : of(response.data());
+    }
 
     static Reply of(ApiMessage message) {
         return new Reply(message, false, () -> {});

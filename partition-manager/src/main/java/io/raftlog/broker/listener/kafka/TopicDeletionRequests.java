@@ -1,6 +1,7 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.DeleteTopicHandler;
+import io.raftlog.broker.api.TopicHandler;
+import io.raftlog.common.Futures;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -66,7 +67,7 @@ final class TopicDeletionRequests {
         }
         distinct.addAll(duplicates);
         answered.addAll(distinct);
-        return ApiResults.all(answered.stream()
+        return Futures.all(answered.stream()
                         .map(target ->
                                 ApiResults.attempt(() -> delete(target, duplicates), error -> refused(target, error)))
                         .toList())
@@ -80,10 +81,9 @@ final class TopicDeletionRequests {
         } else if (duplicates.contains(target)) {
             throw new InvalidRequestException("the request names this topic more than once");
         }
-        DeleteTopicHandler handler = backend.handlers().deleteTopic();
+        TopicHandler handler = backend.handlers().topics();
         String name = target.name();
-        return (name == null ? handler.handle(KafkaBackend.uuid(target.id()), false) : handler.handle(name, false))
-                .thenApply(ApiResults::valueOf)
+        return (name == null ? handler.delete(KafkaBackend.uuid(target.id())) : handler.delete(name, false))
                 .thenApply(topic ->
                         new DeletableTopicResult().setName(topic.name()).setTopicId(KafkaBackend.uuid(topic.id())));
     }

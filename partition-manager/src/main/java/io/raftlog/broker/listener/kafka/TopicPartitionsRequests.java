@@ -46,7 +46,7 @@ final class TopicPartitionsRequests {
             return CompletableFuture.completedFuture((DescribeTopicPartitionsResponseData)
                     request.getErrorResponse(Errors.INVALID_REQUEST.exception()).data());
         }
-        return backend.imageWith(asked).thenApply(image -> {
+        return backend.metadata().imageWith(asked).thenApply(image -> {
             var topics = new TreeSet<>(asked.isEmpty() ? image.topics().keySet() : asked);
             if (cursor == null) {
                 return page(image, topics, 0, limit);

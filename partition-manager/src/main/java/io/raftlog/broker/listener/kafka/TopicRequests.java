@@ -1,12 +1,20 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.AlterTopicHandler.TopicChange;
-import io.raftlog.broker.api.CreateTopicHandler.NewTopic;
+import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.api.Permission;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.NodeState;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.metadata.TopicRules;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.AlterTopicRequest;
+import io.raftlog.protocol.v1.CreateTopicRequest;
+import io.raftlog.protocol.v1.CreateTopicResponse;
+import io.raftlog.protocol.v1.TopicInfo;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -14,14 +22,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
@@ -49,7 +55,7 @@ import org.apache.kafka.common.requests.CreatePartitionsRequest;
 import org.apache.kafka.common.requests.CreateTopicsRequest;
 
 /**
- * Creates topics and adds partitions. An answer waits for the {@linkplain PreferredLeaders leaders} of the new partitions, and
+ * Creates topics and adds partitions. An answer waits for the {@linkplain LeaderHandler#awaitPreferredLeaders leaders} of the new partitions, and
  * is a success also if the request's timeout ends first: the partitions exist. A request with several faults gets the error
  * that Kafka finds first.
  *
@@ -59,17 +65,18 @@ final class TopicRequests {
     private static final Duration MAX_LEADER_WAIT = Duration.ofMinutes(2);
 
     private final KafkaBackend backend;
-    private final PreferredLeaders leaders;
+
     private final TopicSettings settings;
 
     TopicRequests(KafkaBackend backend) {
         this.backend = backend;
-        this.leaders = new PreferredLeaders(backend);
+
         this.settings = new TopicSettings(backend);
     }
 
     void serveIn(KafkaApis apis) {
-        apis.<CreateTopicsRequest>serve(ApiKeys.CREATE_TOPICS, (context, request) -> create(request.data()));
+        apis.<CreateTopicsRequest>serve(
+                ApiKeys.CREATE_TOPICS, (context, request) -> create(request.data(), name -> Optional.empty()));
         apis.<CreatePartitionsRequest>serve(
                 ApiKeys.CREATE_PARTITIONS, (context, request) -> addPartitions(request.data()));
     }
@@ -118,14 +125,20 @@ final class TopicRequests {
                                 "the request asks for " + count + " new partitions, more than "
                                         + TopicRules.MAX_NEW_PARTITIONS + " (send several requests)");
                     }
-                    return ApiResults.all(byName.values().stream().map(result).toList());
+                    return Futures.all(byName.values().stream().map(result).toList());
                 }),
                 error -> topics.stream()
                         .map(topic -> refused.apply(name.apply(topic), error))
                         .toList());
     }
 
-    CompletableFuture<CreateTopicsResponseData> create(CreateTopicsRequestData request) {
+    /** Creates topics as a side effect of another request, so each must be admitted separately. */
+    CompletableFuture<CreateTopicsResponseData> createFor(Caller caller, CreateTopicsRequestData request) {
+        return create(request, name -> backend.api().admit(caller, Permission.Operation.CREATE.topic(name)));
+    }
+
+    private CompletableFuture<CreateTopicsResponseData> create(
+            CreateTopicsRequestData request, Function<String, Optional<Refusal>> admit) {
         Deadline deadline = Deadline.within(request.timeoutMs());
         long partitions = namedOnce(request.topics(), CreatableTopic::name)
                 .filter(topic -> !topic.name().equals(Topic.CLUSTER_METADATA_TOPIC_NAME))
@@ -135,7 +148,10 @@ final class TopicRequests {
                         request.topics(),
                         CreatableTopic::name,
                         CompletableFuture.completedFuture(partitions),
-                        topic -> create(topic, request.validateOnly(), deadline),
+                        topic -> {
+                            RequestException.throwIfPresent(admit.apply(topic.name()));
+                            return create(topic, request.validateOnly(), deadline);
+                        },
                         (name, error) -> new CreatableTopicResult()
                                 .setName(name)
                                 .setErrorCode(error.error().code())
@@ -159,12 +175,14 @@ final class TopicRequests {
         // The name may be free although this node's copy of the metadata still has it.
         CompletableFuture<MetadataImage> current =
                 holderOfName(topic.name(), image).isPresent()
-                        ? backend.metadata().freshImage().thenApply(ApiResults::valueOf)
+                        ? backend.metadata().freshImage()
                         : CompletableFuture.completedFuture(image);
-        return current.thenCompose(now -> backend.handlers().createTopic().handle(newTopic(topic, validateOnly, now)))
-                .thenApply(answer -> ApiResults.valueOf(answer).topic())
-                .thenCompose(created ->
-                        leaders.await(created.id(), 0, deadline.remaining()).thenApply(led -> result(created)));
+        return current.thenCompose(now ->
+                        backend.handlers().topics().create(newTopic(topic, validateOnly, now), assignments(topic)))
+                .thenApply(CreateTopicResponse::getTopic)
+                .thenCompose(created -> backend.leaders()
+                        .awaitPreferredLeaders(ByteStrings.uuid(created.getTopicId()), 0, deadline.remaining())
+                        .thenApply(led -> result(created)));
     }
 
     /** The topic that has this name, or one that differs only in '.' and '_': Kafka takes those for the same. */
@@ -176,8 +194,8 @@ final class TopicRequests {
                         .findFirst();
     }
 
-    private NewTopic newTopic(CreatableTopic topic, boolean validateOnly, MetadataImage image) {
-        ApiResults.throwIfRefused(TopicRules.checkNewName(topic.name(), image));
+    private CreateTopicRequest newTopic(CreatableTopic topic, boolean validateOnly, MetadataImage image) {
+        RequestException.throwIfPresent(TopicRules.checkNewName(topic.name(), image));
         holderOfName(topic.name(), image).ifPresent(other -> {
             throw new InvalidTopicException("topic " + topic.name() + " collides with the existing topic " + other);
         });
@@ -188,7 +206,7 @@ final class TopicRequests {
             }
             configs.put(config.name(), config.value());
         }
-        ApiResults.throwIfRefused(TopicConfigs.check(configs, 1));
+        RequestException.throwIfPresent(TopicConfigs.check(configs, 1));
         List<List<Integer>> assignments = assignments(topic);
         requireProposable(assignments, image);
         int replicas = assignments.isEmpty()
@@ -202,7 +220,13 @@ final class TopicRequests {
         int replicationFactor = replicas == CreateTopicsRequest.NO_REPLICATION_FACTOR
                 ? backend.config().topicDefaults().replicationFactor()
                 : TopicRules.oddReplicationFactor(replicas, activeNodes(image));
-        return new NewTopic(topic.name(), partitions(topic), replicationFactor, configs, validateOnly, assignments);
+        return CreateTopicRequest.newBuilder()
+                .setName(topic.name())
+                .setPartitions(partitions(topic))
+                .setReplicationFactor(replicationFactor)
+                .putAllConfigs(configs)
+                .setDryRun(validateOnly)
+                .build();
     }
 
     /** By partition. */
@@ -234,19 +258,18 @@ final class TopicRequests {
                 .count();
     }
 
-    private CreatableTopicResult result(RegisteredTopic topic) {
-        Uuid id = KafkaBackend.uuid(topic.id());
+    private CreatableTopicResult result(TopicInfo topic) {
         return new CreatableTopicResult()
-                .setName(topic.name())
+                .setName(topic.getName())
                 .setErrorMessage(null)
-                .setTopicId(id)
-                .setNumPartitions(topic.partitions().size())
-                .setReplicationFactor((short) topic.replicationFactor())
-                .setConfigs(settings.of(topic.configs(), topic.replicationFactor()).stream()
+                .setTopicId(KafkaBackend.uuid(ByteStrings.uuid(topic.getTopicId())))
+                .setNumPartitions(topic.getPartitionsCount())
+                .setReplicationFactor((short) topic.getReplicationFactor())
+                .setConfigs(settings.of(topic.getConfigsMap(), topic.getReplicationFactor()).stream()
                         .map(setting -> new CreatableTopicConfigs()
                                 .setName(setting.name())
                                 // Unlike DescribeConfigs, this response repeats a value as it was written.
-                                .setValue(topic.configs().getOrDefault(setting.name(), setting.value()))
+                                .setValue(topic.getConfigsMap().getOrDefault(setting.name(), setting.value()))
                                 .setConfigSource(setting.source().id()))
                         .toList());
     }
@@ -254,8 +277,7 @@ final class TopicRequests {
     private CompletableFuture<CreatePartitionsResponseData> addPartitions(CreatePartitionsRequestData request) {
         Deadline deadline = Deadline.within(request.timeoutMs());
         // How many partitions are new depends on how many there are now.
-        CompletableFuture<MetadataImage> current =
-                backend.metadata().freshImage().thenApply(ApiResults::valueOf);
+        CompletableFuture<MetadataImage> current = backend.metadata().freshImage();
         CompletableFuture<Long> newPartitions = current.thenApply(image -> namedOnce(
                         request.topics(), CreatePartitionsTopic::name)
                 .mapToLong(topic -> image.topic(topic.name())
@@ -277,10 +299,10 @@ final class TopicRequests {
                 .thenApply(results -> new CreatePartitionsResponseData().setResults(results));
     }
 
-    private CompletableFuture<Void> addPartitions(
+    private CompletableFuture<?> addPartitions(
             CreatePartitionsTopic asked, boolean validateOnly, MetadataImage image, Deadline deadline) {
         RegisteredTopic topic = image.topic(asked.name())
-                .orElseThrow(() -> ApiResults.exception(
+                .orElseThrow(() -> new RequestException(
                         TopicRules.unknownTopic(asked.name(), image.topics().keySet())));
         int before = topic.partitions().size();
         if (asked.count() <= before) {
@@ -296,11 +318,16 @@ final class TopicRequests {
                         .toList();
         requireProposable(assignments, image);
         // Kafka's tools have no way to say that the order of keys may break.
-        var change = new TopicChange(topic.name(), Map.of(), Set.of(), asked.count(), true, validateOnly, assignments);
+        var change = AlterTopicRequest.newBuilder()
+                .setName(topic.name())
+                .setPartitions(asked.count())
+                .setAcceptKeyOrderBreak(true)
+                .setDryRun(validateOnly)
+                .build();
         return backend.handlers()
-                .alterTopic()
-                .handle(change)
-                .thenApply(ApiResults::valueOf)
-                .thenCompose(added -> leaders.await(topic.id(), before, deadline.remaining()));
+                .topics()
+                .alter(change, assignments)
+                .thenCompose(
+                        added -> backend.leaders().awaitPreferredLeaders(topic.id(), before, deadline.remaining()));
     }
 }

@@ -1,13 +1,13 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.AlterTopicHandler.TopicChange;
 import io.raftlog.broker.listener.kafka.ConfigChange.Operation;
-import io.raftlog.broker.storage.LogPolicies;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.metadata.TopicRules;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.v1.AlterTopicRequest;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -37,7 +37,7 @@ final class TopicSettings implements ConfigResources {
 
     TopicSettings(KafkaBackend backend) {
         this.backend = backend;
-        this.nodeDefaults = LogPolicies.nodeDefaults(backend.config());
+        this.nodeDefaults = backend.metadata().topicDefaults();
     }
 
     @Override
@@ -48,11 +48,8 @@ final class TopicSettings implements ConfigResources {
 
     @Override
     public CompletableFuture<List<Setting>> describe(String name) {
-        ApiResults.throwIfRefused(Names.check("topic name", name));
-        return backend.metadata()
-                .topic(name)
-                .thenApply(ApiResults::valueOf)
-                .thenApply(topic -> of(topic.configs(), topic.replicationFactor()));
+        RequestException.throwIfPresent(Names.check("topic name", name));
+        return backend.metadata().topic(name).thenApply(topic -> of(topic.configs(), topic.replicationFactor()));
     }
 
     /** All settings of a topic for which these are set, by name. */
@@ -95,22 +92,21 @@ final class TopicSettings implements ConfigResources {
             throw new InvalidRequestException("the topic has no name");
         }
         CompletableFuture<MetadataImage> image = change.isRelative()
-                ? backend.metadata().freshImage().thenApply(ApiResults::valueOf)
-                : backend.imageWith(List.of(name));
+                ? backend.metadata().freshImage()
+                : backend.metadata().imageWith(List.of(name));
         return image.thenCompose(current ->
-                        backend.handlers().alterTopic().handle(topicChange(name, change, validateOnly, current)))
-                .thenApply(ApiResults::valueOf);
+                backend.handlers().topics().alter(topicChange(name, change, validateOnly, current), List.of()));
     }
 
     /** Names only the keys that the client changes, so that a concurrent change of others is kept. */
-    private static TopicChange topicChange(
+    private static AlterTopicRequest topicChange(
             String name, ConfigChange change, boolean validateOnly, MetadataImage image) {
         Optional<RegisteredTopic> topic = image.topic(name);
         Map<String, String> before = topic.isPresent() ? topic.get().configs() : Map.of();
         Map<String, String> set = new HashMap<>(change.applyTo(before, DEFINITIONS));
         if (topic.isEmpty()) {
-            ApiResults.throwIfRefused(Names.check("topic name", name));
-            throw ApiResults.exception(TopicConfigs.check(set, 1)
+            RequestException.throwIfPresent(Names.check("topic name", name));
+            throw new RequestException(TopicConfigs.check(set, 1)
                     .orElseGet(
                             () -> TopicRules.unknownTopic(name, image.topics().keySet())));
         }
@@ -120,6 +116,11 @@ final class TopicSettings implements ConfigResources {
         Set<String> unset = new HashSet<>(changed);
         unset.removeAll(set.keySet());
         unset.retainAll(DEFINITIONS.names());
-        return new TopicChange(name, set, unset, 0, false, validateOnly);
+        return AlterTopicRequest.newBuilder()
+                .setName(name)
+                .putAllSetConfigs(set)
+                .addAllUnsetConfigs(unset)
+                .setDryRun(validateOnly)
+                .build();
     }
 }

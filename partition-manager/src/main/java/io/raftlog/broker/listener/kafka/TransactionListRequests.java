@@ -59,7 +59,7 @@ final class TransactionListRequests {
     private TransactionState describe(String id) {
         TransactionState state = new TransactionState().setTransactionalId(id);
         Optional<Transaction> found =
-                backend.coordinators().transactions().replica().find(id);
+                backend.handlers().transactions().replica().find(id);
         if (id.isEmpty()) {
             return state.setErrorCode(Errors.INVALID_REQUEST.code());
         }
@@ -108,7 +108,7 @@ final class TransactionListRequests {
         }
         long nowMs = clock.millis();
         for (Transaction transaction :
-                backend.coordinators().transactions().replica().all()) {
+                backend.handlers().transactions().replica().all()) {
             String state = name(transaction.phase());
             boolean matches = (request.stateFilters().isEmpty()
                             || request.stateFilters().contains(state))

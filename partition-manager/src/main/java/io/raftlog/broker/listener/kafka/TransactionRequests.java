@@ -1,7 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.TransactionHandler;
-import io.raftlog.broker.runtime.Answer;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.common.Futures;
@@ -80,7 +79,7 @@ final class TransactionRequests {
 
     TransactionRequests(KafkaBackend backend) {
         this.backend = backend;
-        this.transactions = backend.coordinators().transactions();
+        this.transactions = backend.handlers().transactions();
     }
 
     void serveIn(KafkaApis apis) {
@@ -113,9 +112,8 @@ final class TransactionRequests {
         if (id == null) {
             return attempt(
                     () -> backend.handlers()
+                            .produce()
                             .initProducer()
-                            .handle()
-                            .thenApply(Answer::orThrow)
                             .thenApply(newId -> response.setProducerId(newId).setProducerEpoch((short) 0)),
                     // Every client retries after this error.
                     refusal -> response.setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code()));

@@ -2,7 +2,7 @@ package io.raftlog.broker.group.hosted;
 
 import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.group.LeaderQueries;
-import io.raftlog.broker.runtime.Answer;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
 import io.raftlog.protocol.ErrorCode;
@@ -15,15 +15,15 @@ final class FixedLogs implements LeaderQueries {
     OptionalInt unreadable = OptionalInt.empty();
 
     @Override
-    public CompletableFuture<Answer<TimedOffset>> offset(PartitionId partition, OffsetPosition position) {
-        return CompletableFuture.completedFuture(
-                unreadable.equals(OptionalInt.of(partition.partition()))
-                        ? Answer.refused(ErrorCode.NOT_READY, "no leader", "")
-                        : Answer.of(new TimedOffset(position instanceof OffsetPosition.Earliest ? 10 : 20, 0)));
+    public CompletableFuture<TimedOffset> offset(PartitionId partition, OffsetPosition position) {
+        return unreadable.equals(OptionalInt.of(partition.partition()))
+                ? new RequestException(ErrorCode.NOT_READY, "no leader", "").toFuture()
+                : CompletableFuture.completedFuture(
+                        new TimedOffset(position instanceof OffsetPosition.Earliest ? 10 : 20, 0));
     }
 
     @Override
-    public CompletableFuture<Answer<Long>> timestampAt(PartitionId partition, long offset) {
-        return CompletableFuture.completedFuture(Answer.of(offset));
+    public CompletableFuture<Long> timestampAt(PartitionId partition, long offset) {
+        return CompletableFuture.completedFuture(offset);
     }
 }

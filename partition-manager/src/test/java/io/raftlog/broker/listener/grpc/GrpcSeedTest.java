@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
+import io.raftlog.broker.listener.peer.GrpcSeedSource;
+import io.raftlog.broker.listener.peer.SeedService;
 import io.raftlog.log.BatchSpan;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.PartitionLog;

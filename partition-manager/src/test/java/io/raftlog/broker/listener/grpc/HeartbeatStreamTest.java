@@ -6,10 +6,11 @@ import static org.awaitility.Awaitility.await;
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.cluster.liveness.ElectableReplica;
+import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.cluster.liveness.MetadataFreshness;
-import io.raftlog.broker.cluster.liveness.PartitionLeaders;
 import io.raftlog.broker.config.LivenessSettings;
+import io.raftlog.broker.listener.peer.GrpcPeers;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.PeerRoutes;
@@ -66,9 +67,9 @@ class HeartbeatStreamTest {
 
             PartitionId led = new PartitionId(new UUID(1, 0), 3);
             node.leads.put(led, 5);
-            awaitLeader(watcher, led, Optional.of(new PartitionLeaders.Leader(MemoryNode.NODE, 5)));
+            awaitLeader(watcher, led, Optional.of(new LeaderAndEpoch(MemoryNode.NODE, 5)));
             node.leads.put(led, 6);
-            awaitLeader(watcher, led, Optional.of(new PartitionLeaders.Leader(MemoryNode.NODE, 6)));
+            awaitLeader(watcher, led, Optional.of(new LeaderAndEpoch(MemoryNode.NODE, 6)));
             node.leads.remove(led);
             awaitLeader(watcher, led, Optional.empty());
 
@@ -85,7 +86,7 @@ class HeartbeatStreamTest {
         }
     }
 
-    private static void awaitLeader(Liveness watcher, PartitionId partition, Optional<PartitionLeaders.Leader> leader) {
+    private static void awaitLeader(Liveness watcher, PartitionId partition, Optional<LeaderAndEpoch> leader) {
         await().atMost(MemoryFront.DEADLINE)
                 .until(() -> watcher.leaders().find(partition).equals(leader));
     }

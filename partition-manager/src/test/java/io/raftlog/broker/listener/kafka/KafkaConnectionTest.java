@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.raftlog.broker.api.Api;
+import io.raftlog.broker.api.Authorizer;
+import io.raftlog.broker.api.Caller;
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.api.MemoryPartition;
+import io.raftlog.broker.api.ServingGate;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.NodeMeter;
@@ -45,19 +49,31 @@ import org.apache.kafka.common.requests.ProduceResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.ResponseHeader;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A connection without a network: what a client sends and gets, as bytes. */
 class KafkaConnectionTest {
     private static final int OTHER = 2;
+    private static final String STARTING = "starting";
 
-    private final KafkaApis apis = new KafkaApis(NodeMeter.NONE, () -> 1);
+    private final ServingGate gate = new ServingGate();
+    private final KafkaApis apis = new KafkaApis(new Api(Authorizer.ALLOW_ALL, gate, NodeMeter.NONE), () -> 1);
     private final RequestMemory memory = new RequestMemory(1 << 20);
 
     @AutoClose
     private final Liveness liveness = MemoryBackend.livenessOf(OTHER);
+
+    @BeforeEach
+    void openTheGate(TestInfo test) {
+        if (!test.getTags().contains(STARTING)) {
+            gate.open();
+        }
+    }
 
     static IntStream versionsOfFetch() {
         return IntStream.rangeClosed(ApiKeys.FETCH.oldestVersion(), ApiKeys.FETCH.latestVersion());
@@ -224,6 +240,45 @@ class KafkaConnectionTest {
     }
 
     @Test
+    @Tag(STARTING)
+    void aBatchDoesNotOvertakeOneThatWasRefusedWhileTheNodeWasStarting() throws NodeStartException {
+        Producing producing = producing();
+        EmbeddedChannel client = connect(memory);
+        client.freezeTime();
+
+        client.writeInbound(producing.request(), producing.request());
+        gate.open();
+        client.writeInbound(producing.request());
+        pass(client, 60);
+        client.writeInbound(producing.request());
+
+        assertThat(errors(client))
+                .containsExactly(
+                        Errors.NOT_LEADER_OR_FOLLOWER,
+                        Errors.NOT_LEADER_OR_FOLLOWER,
+                        Errors.NOT_LEADER_OR_FOLLOWER,
+                        Errors.NONE);
+        assertThat(producing.partition.appends).containsExactly(1);
+    }
+
+    @ParameterizedTest
+    @MethodSource("versionsOfFetch")
+    void aStoppingNodeRefusesEachPartitionOfAFetch(int version) throws NodeStartException {
+        MemoryNode node = new MemoryNode();
+        RegisteredTopic topic = node.topic("t", 1);
+        new FetchRequests(MemoryBackend.of(node, liveness)).serveIn(apis);
+        EmbeddedChannel client = connect(memory);
+        gate.stop();
+
+        client.writeInbound(fetch(version, topic));
+
+        FetchResponseData response = answerTo(version, client.readOutbound());
+        assertThat(response.errorCode()).isZero();
+        assertThat(response.responses().get(0).partitions().get(0).errorCode())
+                .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());
+    }
+
+    @Test
     void aBatchThatArrivesSlowlyIsNoRetry() throws NodeStartException {
         Producing producing = producing();
         EmbeddedChannel client = refusedDuringAnElection(producing);
@@ -321,7 +376,12 @@ class KafkaConnectionTest {
         var message = new FetchResponseData();
         message.nodeEndpoints().add(new NodeEndpoint().setNodeId(OTHER).setHost("of a later version"));
         CompletableFuture<Reply> reply = new CompletableFuture<>();
-        apis.<FetchRequest>serveReplies(ApiKeys.FETCH, (context, request) -> reply);
+        apis.register(ApiKeys.FETCH, () -> new KafkaEndpoint(ApiKeys.FETCH) {
+            @Override
+            public CompletableFuture<Reply> handle(Caller caller, KafkaRequest request) {
+                return reply;
+            }
+        });
         AtomicInteger released = new AtomicInteger();
         EmbeddedChannel client = connect(memory);
         client.writeInbound(fetch(version, new MemoryNode().topic("t", 1)));

@@ -2,8 +2,11 @@ package io.raftlog.broker.listener.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.api.Api;
+import io.raftlog.broker.api.Authorizer;
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.cluster.liveness.Liveness;
+import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.NodeAddress;
 import java.time.Duration;
@@ -34,7 +37,12 @@ class ManyPartitionsTest {
                 KafkaFront front = KafkaFront.start(
                         new NodeAddress("127.0.0.1", 0),
                         InstantSource.system(),
-                        MemoryBackend.of(node, liveness, address::join));
+                        10_000,
+                        MemoryBackend.of(
+                                node,
+                                liveness,
+                                address::join,
+                                new Api(Authorizer.ALLOW_ALL, node.gate, NodeMeter.NONE)));
                 KafkaConsumer<byte[], byte[]> consumer = consumer(address, front)) {
             List<TopicPartition> all = IntStream.range(0, PARTITIONS)
                     .mapToObj(partition -> new TopicPartition("t", partition))

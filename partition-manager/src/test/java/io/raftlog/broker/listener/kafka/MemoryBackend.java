@@ -1,15 +1,17 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.Handlers;
+import io.raftlog.broker.api.Api;
+import io.raftlog.broker.api.Authorizer;
+import io.raftlog.broker.api.LeaderHandler;
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.cluster.liveness.ElectableReplica;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.cluster.liveness.MetadataFreshness;
-import io.raftlog.broker.cluster.liveness.PartitionLeaders;
 import io.raftlog.broker.cluster.liveness.PeerLinks;
 import io.raftlog.broker.cluster.liveness.PreVoteRequest;
 import io.raftlog.broker.cluster.liveness.PreVoteResponse;
+import io.raftlog.broker.cluster.liveness.ReportedLeaders;
 import io.raftlog.broker.config.LivenessSettings;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
@@ -29,29 +31,17 @@ final class MemoryBackend {
     private MemoryBackend() {}
 
     static KafkaBackend of(MemoryNode node, Liveness liveness) throws NodeStartException {
-        return of(node, liveness, () -> new NodeAddress("127.0.0.1", 9092));
+        return of(
+                node,
+                liveness,
+                () -> new NodeAddress("127.0.0.1", 9092),
+                new Api(Authorizer.ALLOW_ALL, node.gate, NodeMeter.NONE));
     }
 
-    /** With what records and leaders need. */
+    /** It has no coordinators for groups and transactions. */
     @SuppressWarnings("NullAway")
-    static KafkaBackend of(MemoryNode node, Liveness liveness, Supplier<NodeAddress> address)
+    static KafkaBackend of(MemoryNode node, Liveness liveness, Supplier<NodeAddress> address, Api api)
             throws NodeStartException {
-        Handlers handlers = new Handlers(
-                node.produce(Duration.ZERO, Optional::empty),
-                node.fetch(1 << 20),
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                NodeMeter.NONE);
         return new KafkaBackend(
                 NodeConfig.of(Map.of(
                         "cluster.id",
@@ -65,15 +55,12 @@ final class MemoryBackend {
                         "cluster.nodes",
                         MemoryNode.NODE + "@127.0.0.1:9501")),
                 address,
-                handlers,
+                api,
+                node.handlers(null),
+                new LeaderHandler(MemoryNode.NODE, node.metadata, node.leaders, liveness, node, Runnable::run),
                 null,
-                node.metadata,
-                node,
-                liveness,
-                node,
-                Runnable::run,
                 null,
-                null);
+                Runnable::run);
     }
 
     /** Hears another node, which answers nothing. */
@@ -90,7 +77,7 @@ final class MemoryBackend {
                         false,
                         0,
                         1,
-                        new PartitionLeaders.Told(true, Map.of()),
+                        new ReportedLeaders.Report(true, Map.of()),
                         Optional.of(new NodeAddress("127.0.0.1", 9093)),
                         1));
         return liveness;

@@ -1,0 +1,170 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.cluster.PartitionLeaders;
+import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
+import io.raftlog.broker.cluster.liveness.Liveness;
+import io.raftlog.broker.runtime.RequestTimer;
+import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.model.PartitionId;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.stream.IntStream;
+
+/**
+ * Serves Kafka's clients with leaders and live nodes. Unlike raftlog's own client, they rely on metadata responses
+ * alone, so some responses must wait for an election.
+ *
+ * <p>Thread-safe.
+ */
+public final class LeaderHandler {
+    private static final Duration LEADERLESS_POLL_INTERVAL = Duration.ofSeconds(10);
+
+    private final int nodeId;
+    private final MetadataAccess metadata;
+    private final PartitionLeaders leaders;
+    private final Liveness liveness;
+    private final RequestTimer timer;
+    private final Executor executor;
+
+    /**
+     * The wait that all requests for a topic share. A wait that timed out stays here until the topic has leaders, so
+     * that later requests do not wait again: they would delay all other responses on their connections.
+     */
+    private final Map<UUID, CompletableFuture<Void>> waits = new ConcurrentHashMap<>();
+
+    /** @param executor continues the requests that have waited */
+    public LeaderHandler(
+            int nodeId,
+            MetadataAccess metadata,
+            PartitionLeaders leaders,
+            Liveness liveness,
+            RequestTimer timer,
+            Executor executor) {
+        this.nodeId = nodeId;
+        this.metadata = metadata;
+        this.leaders = leaders;
+        this.liveness = liveness;
+        this.timer = timer;
+        this.executor = executor;
+    }
+
+    /** See {@link PartitionLeaders#find}. */
+    public Optional<LeaderAndEpoch> find(PartitionId id) {
+        return leaders.find(id);
+    }
+
+    public boolean isSuspected(int node) {
+        return liveness.suspects(node);
+    }
+
+    /** The Kafka address of another node; empty if that node is suspected or has no Kafka listener. */
+    public Optional<NodeAddress> kafkaAddress(int node) {
+        return liveness.kafkaAddress(node);
+    }
+
+    /** Waits until a node leads a partition. Returns false after the timeout. */
+    public CompletableFuture<Boolean> awaitLeader(PartitionId id, int node, Duration timeout) {
+        return leaders.await(() -> CompletableFuture.completedFuture(leaderId(id) == node), timeout);
+    }
+
+    /** 0 if there is no leader. */
+    public int leaderId(PartitionId id) {
+        return find(id).map(LeaderAndEpoch::nodeId).orElse(0);
+    }
+
+    /**
+     * Waits until new partitions have the leaders that they will keep, the topic is deleted, or the timeout expires.
+     *
+     * <p>Kafka assigns the preferred leaders when it creates partitions, and its clients rely on that. They cache a
+     * response without a leader for minutes, and with {@code acks=0} they do not notice that a leader has moved.
+     *
+     * @param firstPartition the first of the new partitions
+     */
+    public CompletableFuture<?> awaitPreferredLeaders(UUID topicId, int firstPartition, Duration timeout) {
+        return leaders.await(
+                () -> CompletableFuture.completedFuture(metadata.image()
+                        .topic(topicId)
+                        .map(topic -> IntStream.range(
+                                        firstPartition, topic.partitions().size())
+                                .allMatch(partition -> isSettled(topic, partition)))
+                        .orElse(true)),
+                timeout);
+    }
+
+    /** Waiting does not help without a quorum, or if the preferred leader is down. */
+    private boolean isSettled(RegisteredTopic topic, int partition) {
+        List<Integer> replicas = topic.partitions().get(partition).replicas();
+        int leader = leaderId(topic.partitionId(partition));
+        return leader == replicas.get(0)
+                || (leader != 0 && !liveness.mayLead(replicas.get(0)))
+                || replicas.stream().filter(node -> !isSuspected(node)).count() <= replicas.size() / 2;
+    }
+
+    /**
+     * Waits until every partition of these topics has a leader whose node responds, or the timeout expires.
+     *
+     * <p>A client may notice before this node that a leader's process has ended. If Kafka's Java client then gets the
+     * old leader again, it backs off for up to a second.
+     *
+     * @param timeout applies only to topics for which no other request waits yet
+     */
+    public CompletableFuture<Void> awaitLiveLeaders(Collection<RegisteredTopic> topics, Duration timeout) {
+        CompletableFuture<Void> all = CompletableFuture.allOf(topics.stream()
+                .map(topic -> hasLiveLeaders(topic)
+                        .thenCompose(
+                                live -> live ? CompletableFuture.completedFuture(null) : sharedWait(topic, timeout)))
+                .toArray(CompletableFuture[]::new));
+        return all.isDone() ? all : all.thenRunAsync(() -> {}, executor);
+    }
+
+    private CompletableFuture<Void> sharedWait(RegisteredTopic topic, Duration timeout) {
+        CompletableFuture<Void> wait = new CompletableFuture<>();
+        CompletableFuture<Void> earlier = waits.putIfAbsent(topic.id(), wait);
+        if (earlier != null) {
+            return earlier;
+        }
+        leaders.await(() -> hasLiveLeaders(topic), timeout).whenComplete((live, failure) -> {
+            removeWaitOnceLive(topic, failure == null && live);
+            wait.complete(null);
+        });
+        return wait;
+    }
+
+    private void removeWaitOnceLive(RegisteredTopic topic, boolean live) {
+        if (live || metadata.image().topic(topic.id()).isEmpty()) {
+            waits.remove(topic.id());
+        } else {
+            timer.after(
+                    LEADERLESS_POLL_INTERVAL,
+                    () -> hasLiveLeaders(topic)
+                            .whenComplete((now, failure) -> removeWaitOnceLive(topic, failure != null || now)));
+        }
+    }
+
+    private CompletableFuture<Boolean> hasLiveLeaders(RegisteredTopic topic) {
+        Set<Integer> nodes = new HashSet<>();
+        for (int partition = 0; partition < topic.partitions().size(); partition++) {
+            nodes.add(leaderId(topic.partitionId(partition)));
+        }
+        if (nodes.contains(0)) {
+            return CompletableFuture.completedFuture(false);
+        }
+        nodes.remove(nodeId);
+        CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
+        for (int node : nodes) {
+            all = all.thenCombine(liveness.answers(node), Boolean::logicalAnd);
+        }
+        return all;
+    }
+}

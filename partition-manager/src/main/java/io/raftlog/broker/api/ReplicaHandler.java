@@ -1,0 +1,83 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.broker.storage.DiskUsage;
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.LocalPartition;
+import io.raftlog.partition.PartitionCheckpoint.Producer;
+import io.raftlog.partition.PartitionReplica;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Describes and trims the replicas on this node.
+ *
+ * <p>Thread-safe.
+ */
+public final class ReplicaHandler {
+    public record Disk(long totalBytes, long freeBytes) {}
+
+    private final Routing routing;
+    private final Path dataDirectory;
+
+    public ReplicaHandler(Routing routing, Path dataDirectory) {
+        this.routing = routing;
+        this.dataDirectory = dataDirectory;
+    }
+
+    /**
+     * Advances the log start offset. Only the leader can.
+     *
+     * @param beforeOffset the first offset to keep
+     * @return the new log start offset
+     */
+    public CompletableFuture<Long> trim(PartitionId id, long beforeOffset) {
+        return routing.withReplica(
+                id,
+                partition -> beforeOffset < 0
+                        ? RequestException.invalid("offset " + beforeOffset + " is negative")
+                                .toFuture()
+                        : partition
+                                .advanceLogStart(beforeOffset)
+                                .thenApply(result ->
+                                        routing.appended(partition, result).logStartOffset()));
+    }
+
+    /** Empty if this node has no running replica of the partition. */
+    public Optional<PartitionReplica.Status> status(PartitionId id) {
+        return routing.find(id).flatMap(LocalPartition::status);
+    }
+
+    /** The epoch in which this node leads the partition; 0 if it does not lead. */
+    public int leadingEpoch(PartitionId id) {
+        return routing.find(id).map(LocalPartition::leadingEpoch).orElse(0);
+    }
+
+    /** The leader epoch of the record at an offset; {@code leaderEpoch} at the end of the log. */
+    public int epochAt(PartitionId id, long offset, int leaderEpoch) {
+        return routing.find(id)
+                .map(partition -> partition.epochAt(offset, leaderEpoch))
+                .orElse(leaderEpoch);
+    }
+
+    /** 0 if this node has no replica of the partition. */
+    public long lastStableOffset(PartitionId id) {
+        return routing.find(id).map(LocalPartition::lastStableOffset).orElse(0L);
+    }
+
+    /** The producers whose state the partition keeps; empty unless this node leads it. */
+    public Optional<Collection<Producer>> producers(PartitionId id) {
+        return routing.find(id)
+                .filter(partition -> partition.leadingEpoch() != 0)
+                .map(LocalPartition::producers);
+    }
+
+    /** The disk that holds the replicas. */
+    public Disk disk() throws IOException {
+        DiskUsage usage = DiskUsage.of(dataDirectory);
+        return new Disk(usage.total(), usage.free());
+    }
+}

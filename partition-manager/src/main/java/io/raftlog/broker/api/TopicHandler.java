@@ -1,0 +1,99 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.TopicRules;
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.AlterTopicRequest;
+import io.raftlog.protocol.v1.AlterTopicResponse;
+import io.raftlog.protocol.v1.CreateTopicRequest;
+import io.raftlog.protocol.v1.CreateTopicResponse;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Creates, alters and deletes topics. A future completes once this node's copy of the metadata shows the change.
+ *
+ * <p>Thread-safe.
+ */
+public final class TopicHandler {
+    /** The values for a request that leaves them at 0. */
+    public record Defaults(int partitions, int replicationFactor) {}
+
+    private final Defaults defaults;
+    private final MetadataAccess metadata;
+    private final MetadataHandler describer;
+    private final InstantSource clock;
+
+    public TopicHandler(Defaults defaults, MetadataAccess metadata, MetadataHandler describer, InstantSource clock) {
+        this.defaults = defaults;
+        this.metadata = metadata;
+        this.describer = describer;
+        this.clock = clock;
+    }
+
+    /** @param assignments the nodes of each partition, the preferred leader first; empty to let the cluster choose */
+    public CompletableFuture<CreateTopicResponse> create(CreateTopicRequest request, List<List<Integer>> assignments) {
+        UUID id = PartitionId.toTopicId(UUID.randomUUID());
+        Command command = Commands.createTopic(
+                id,
+                request.getName(),
+                request.getPartitions() == 0 ? defaults.partitions() : request.getPartitions(),
+                request.getReplicationFactor() == 0 ? defaults.replicationFactor() : request.getReplicationFactor(),
+                request.getConfigsMap(),
+                clock.millis(),
+                assignments);
+        return metadata.change(command, request.getDryRun()).thenApply(image -> {
+            RegisteredTopic topic = image.topic(id)
+                    .orElseThrow(() -> new RequestException(
+                            ErrorCode.UNKNOWN_TOPIC,
+                            "topic \"" + request.getName() + "\" was created, and deleted at once by another client",
+                            ""));
+            return CreateTopicResponse.newBuilder()
+                    .setTopic(describer.describe(image, topic))
+                    .build();
+        });
+    }
+
+    /** @param assignments as for {@link #create}, of the new partitions */
+    public CompletableFuture<AlterTopicResponse> alter(AlterTopicRequest request, List<List<Integer>> assignments) {
+        return metadata.topic(request.getName()).thenCompose(topic -> {
+            Command command = Commands.alterTopic(
+                    topic.id(),
+                    request.getSetConfigsMap(),
+                    Set.copyOf(request.getUnsetConfigsList()),
+                    request.getPartitions(),
+                    request.getAcceptKeyOrderBreak(),
+                    assignments);
+            return metadata.change(command, request.getDryRun()).thenApply(image -> {
+                RegisteredTopic altered = image.topic(topic.id())
+                        .orElseThrow(() -> new RequestException(TopicRules.unknownTopic(
+                                topic.name(), image.topics().keySet())));
+                return AlterTopicResponse.newBuilder()
+                        .setTopic(describer.describe(image, altered))
+                        .build();
+            });
+        });
+    }
+
+    /** Returns the deleted topic. Each node deletes the records as soon as it sees the change. */
+    public CompletableFuture<RegisteredTopic> delete(String name, boolean dryRun) {
+        return metadata.topic(name).thenCompose(topic -> delete(topic, dryRun));
+    }
+
+    /** As {@link #delete(String, boolean)}, but never deletes a newer topic of the same name. */
+    public CompletableFuture<RegisteredTopic> delete(UUID id) {
+        return metadata.topic(id).thenCompose(topic -> delete(topic, false));
+    }
+
+    private CompletableFuture<RegisteredTopic> delete(RegisteredTopic topic, boolean dryRun) {
+        return metadata.change(Commands.deleteTopic(topic.id()), dryRun).thenApply(image -> topic);
+    }
+}

@@ -1,0 +1,134 @@
+package io.raftlog.broker.cluster;
+
+import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
+import io.raftlog.broker.cluster.liveness.ReportedLeaders;
+import io.raftlog.broker.runtime.RequestTimer;
+import io.raftlog.broker.storage.LocalPartitions;
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.LocalPartition;
+import io.raftlog.partition.PartitionReplica;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Says which node leads a partition, and waits for leaders. All metadata responses and redirects use this one rule.
+ *
+ * <p>Thread-safe.
+ */
+public final class PartitionLeaders {
+    /** Heartbeats and suspicion raise no events, so waiting is polling. */
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+
+    private final int nodeId;
+    private final LocalPartitions partitions;
+    private final ReportedLeaders reported;
+    private final IntPredicate suspected;
+    private final RequestTimer timer;
+    private final Executor executor;
+    private final LongSupplier nanoTime;
+
+    /** @param executor evaluates the conditions of waits */
+    public PartitionLeaders(
+            int nodeId,
+            LocalPartitions partitions,
+            ReportedLeaders reported,
+            IntPredicate suspected,
+            RequestTimer timer,
+            Executor executor,
+            LongSupplier nanoTime) {
+        this.nodeId = nodeId;
+        this.partitions = partitions;
+        this.reported = reported;
+        this.suspected = suspected;
+        this.timer = timer;
+        this.executor = executor;
+        this.nanoTime = nanoTime;
+    }
+
+    /**
+     * The leader to send clients to, from the local replica or from heartbeats, whichever has the higher epoch.
+     *
+     * @return empty during an election, if the leader is suspected, or if this node leads but is not writable yet
+     */
+    public Optional<LeaderAndEpoch> find(PartitionId id) {
+        Optional<PartitionReplica.Status> local = partitions.find(id).flatMap(LocalPartition::status);
+        int localEpoch = local.map(PartitionReplica.Status::leaderEpoch).orElse(0);
+        boolean writable = local.filter(PartitionReplica.Status::writable).isPresent();
+        Optional<LeaderAndEpoch> known = local.filter(status -> status.leaderId() != 0)
+                .map(status -> new LeaderAndEpoch(status.leaderId(), localEpoch));
+        return reported.find(id)
+                .filter(leader -> known.isPresent() ? leader.epoch() > localEpoch : leader.epoch() >= localEpoch)
+                .or(() -> known)
+                .filter(leader -> leader.nodeId() == nodeId ? writable : !suspected.test(leader.nodeId()));
+    }
+
+    /**
+     * Waits for a condition on leaders. The first check runs on the calling thread.
+     *
+     * @return true once the condition holds, false after the timeout
+     */
+    public CompletableFuture<Boolean> await(Supplier<CompletableFuture<Boolean>> condition, Duration timeout) {
+        return new Wait(condition, CompletableFuture::new, timeout).start();
+    }
+
+    /** As {@link #await(Supplier, Duration)}, and also checks as soon as the local replica sees a new leader. */
+    public CompletableFuture<Boolean> await(LocalPartition partition, BooleanSupplier condition, Duration timeout) {
+        return new Wait(
+                        () -> CompletableFuture.completedFuture(condition.getAsBoolean()),
+                        partition::leadershipChange,
+                        timeout)
+                .start();
+    }
+
+    private final class Wait {
+        private final Supplier<CompletableFuture<Boolean>> condition;
+        private final Supplier<CompletableFuture<Void>> nextEvent;
+        private final long deadlineNanos;
+        private final CompletableFuture<Boolean> result = new CompletableFuture<>();
+
+        Wait(
+                Supplier<CompletableFuture<Boolean>> condition,
+                Supplier<CompletableFuture<Void>> nextEvent,
+                Duration timeout) {
+            this.condition = condition;
+            this.nextEvent = nextEvent;
+            this.deadlineNanos = nanoTime.getAsLong() + timeout.toNanos();
+        }
+
+        CompletableFuture<Boolean> start() {
+            proceed(condition.get());
+            return result;
+        }
+
+        private void proceed(CompletableFuture<Boolean> check) {
+            check.thenAccept(met -> {
+                        if (met || deadlineNanos - nanoTime.getAsLong() <= 0) {
+                            result.complete(met);
+                        } else {
+                            proceed(pause().thenCompose(over -> condition.get()));
+                        }
+                    })
+                    .exceptionally(failure -> {
+                        result.completeExceptionally(failure);
+                        return null;
+                    });
+        }
+
+        private CompletableFuture<Void> pause() {
+            CompletableFuture<Void> event = nextEvent.get();
+            RequestTimer.Alarm alarm = timer.after(POLL_INTERVAL, () -> event.cancel(false));
+            return event.handleAsync(
+                    (done, cancelled) -> {
+                        alarm.cancel();
+                        return null;
+                    },
+                    executor);
+        }
+    }
+}

@@ -1,0 +1,69 @@
+package io.raftlog.broker.cluster;
+
+import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.MetadataReply;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Allocates producer ids from blocks that the metadata group assigns to this node. The rest of a block is lost when the
+ * node stops.
+ *
+ * <p>Thread-safe.
+ */
+public final class ProducerIds {
+    private static final int BLOCK_SIZE = 1000;
+
+    private final int nodeId;
+    private final MetadataAccess metadata;
+
+    private long next;
+    private long end;
+
+    /** Completes when the requested block has arrived; null if no request is in flight. */
+    private @Nullable CompletableFuture<Void> refill;
+
+    public ProducerIds(int nodeId, MetadataAccess metadata) {
+        this.nodeId = nodeId;
+        this.metadata = metadata;
+    }
+
+    /** An id that is never allocated twice. Fails with a {@code RequestException} if no block can be obtained. */
+    public CompletableFuture<Long> next() {
+        CompletableFuture<Void> block;
+        boolean first;
+        synchronized (this) {
+            if (next < end) {
+                return CompletableFuture.completedFuture(next++);
+            }
+            first = refill == null;
+            if (refill == null) {
+                refill = new CompletableFuture<>();
+            }
+            block = refill;
+        }
+        if (first) {
+            requestBlock(block);
+        }
+        return block.thenCompose(arrived -> next());
+    }
+
+    private void requestBlock(CompletableFuture<Void> block) {
+        metadata.propose(Commands.allocateProducerIds(nodeId, BLOCK_SIZE))
+                .thenApply(MetadataReply.ProducerIds.class::cast)
+                .whenComplete((ids, failure) -> {
+                    synchronized (this) {
+                        refill = null;
+                        if (failure == null) {
+                            next = ids.first();
+                            end = ids.end();
+                        }
+                    }
+                    if (failure == null) {
+                        block.complete(null);
+                    } else {
+                        block.completeExceptionally(failure);
+                    }
+                });
+    }
+}

@@ -1,0 +1,49 @@
+package io.raftlog.broker.cluster.liveness;
+
+import io.raftlog.model.PartitionId;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The partitions that other nodes lead, according to their heartbeats. This lets a node name the leader of a partition
+ * of which it has no replica.
+ *
+ * <p>Thread-safe.
+ */
+public final class ReportedLeaders {
+    /**
+     * The partitions that a node leads, as one heartbeat reports them.
+     *
+     * @param all whether the list is complete; otherwise it has only the changes
+     * @param epochs by partition; 0 if the node no longer leads it
+     */
+    public record Report(boolean all, Map<PartitionId, Integer> epochs) {
+        public Report {
+            epochs = Map.copyOf(epochs);
+        }
+    }
+
+    private final Map<PartitionId, LeaderAndEpoch> leaders = new ConcurrentHashMap<>();
+
+    /** The leader with the highest epoch. It may have stopped since. */
+    public Optional<LeaderAndEpoch> find(PartitionId partition) {
+        return Optional.ofNullable(leaders.get(partition));
+    }
+
+    void update(int nodeId, Report report) {
+        if (report.all()) {
+            leaders.values().removeIf(leader -> leader.nodeId() == nodeId);
+        }
+        report.epochs().forEach((partition, epoch) -> {
+            if (epoch == 0) {
+                leaders.computeIfPresent(partition, (id, known) -> known.nodeId() == nodeId ? null : known);
+            } else {
+                leaders.merge(
+                        partition,
+                        new LeaderAndEpoch(nodeId, epoch),
+                        (known, reported) -> reported.epoch() >= known.epoch() ? reported : known);
+            }
+        });
+    }
+}

@@ -1,0 +1,20 @@
+package io.raftlog.broker.listener.grpc;
+
+import io.raftlog.broker.api.Api;
+import io.raftlog.broker.api.Handlers;
+
+/**
+ * The gRPC services for clients.
+ *
+ * @param maxBytesPerStream the unacknowledged bytes of one produce stream above which it is not read
+ */
+public record ClientServices(Api api, Handlers handlers, int maxBytesPerStream) {
+    GrpcEndpoints bind() {
+        var endpoints = new GrpcEndpoints(api);
+        BrokerService.bind(endpoints, handlers, maxBytesPerStream);
+        ClusterService.bind(endpoints, handlers);
+        GroupService.bind(endpoints, handlers.groups());
+        TransactionService.bind(endpoints, handlers.transactions());
+        return endpoints;
+    }
+}

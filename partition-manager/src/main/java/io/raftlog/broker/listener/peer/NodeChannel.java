@@ -1,0 +1,54 @@
+package io.raftlog.broker.listener.peer;
+
+import io.grpc.Channel;
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.channel.ChannelOption;
+import io.raftlog.model.NodeAddress;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The connection to another node on its port for clients. It is opened by the first call, and after a break by the next
+ * call. Responses arrive on transport threads.
+ *
+ * <p>Thread-safe.
+ */
+final class NodeChannel {
+    /** A machine without power neither accepts nor refuses a connection. */
+    static final int CONNECT_TIMEOUT_MS = 1_000;
+    /** gRPC accepts no less than ten seconds; the server permits five. */
+    private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
+
+    private static final Duration KEEP_ALIVE_ANSWER = Duration.ofSeconds(2);
+    private static final int MAX_ANSWER_BYTES = 8 << 20;
+
+    private final ManagedChannel channel;
+
+    NodeChannel(NodeAddress address) {
+        this.channel = NettyChannelBuilder.forAddress(address.host(), address.port())
+                .usePlaintext()
+                .directExecutor()
+                .disableRetry()
+                .maxInboundMessageSize(MAX_ANSWER_BYTES)
+                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
+                // Without keep-alive, a call that only waits would not notice that the other machine lost power.
+                .keepAliveTime(KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS)
+                .keepAliveTimeout(KEEP_ALIVE_ANSWER.toMillis(), TimeUnit.MILLISECONDS)
+                .build();
+    }
+
+    /** For a call that is made now. The channel's own backoff between connection attempts grows to minutes. */
+    Channel connecting() {
+        if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+            channel.resetConnectBackoff();
+        }
+        return channel;
+    }
+
+    /** Cancels all calls. */
+    void close() {
+        channel.shutdownNow();
+    }
+}

@@ -1,0 +1,107 @@
+package io.raftlog.broker.listener.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.broker.api.LeaderHandler;
+import io.raftlog.broker.api.MemoryNode;
+import io.raftlog.broker.api.MemoryPartition;
+import io.raftlog.broker.cluster.liveness.Liveness;
+import io.raftlog.broker.cluster.liveness.PreVoteRequest;
+import io.raftlog.broker.cluster.liveness.PreVoteResponse;
+import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.metadata.RegisteredTopic;
+import java.net.ConnectException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** How responses to Kafka's clients wait for leaders. */
+class LeaderWaitTest {
+    private static final Duration PATIENCE = Duration.ofMillis(100);
+    private static final int OTHER = 2;
+    private static final int NOBODY = 0;
+
+    private final MemoryNode node = new MemoryNode();
+    private final RegisteredTopic topic = node.topic("t", 1);
+    private final MemoryPartition partition = node.host(topic.partitionId(0));
+
+    /** A client asks at once when its connection to the leader ends, and this node may not suspect anything yet. */
+    @Test
+    void aLeaderWhoseProcessHasJustEndedIsNoLeader() throws NodeStartException {
+        partition.leaderId = OTHER;
+        try (Liveness liveness = MemoryBackend.livenessOf(OTHER, new MemoryBackend.NoLinks() {
+            @Override
+            public CompletableFuture<PreVoteResponse> requestPreVotes(
+                    int asked, PreVoteRequest request, Duration within) {
+                return CompletableFuture.failedFuture(new ConnectException("Connection refused"));
+            }
+        })) {
+            LeaderHandler leaders = MemoryBackend.of(node, liveness).leaders();
+
+            CompletableFuture<?> led = leaders.awaitLiveLeaders(List.of(topic), PATIENCE);
+            node.timePasses();
+            boolean tooEarly = led.isDone();
+            partition.leaderId = MemoryNode.NODE;
+            node.timePasses();
+
+            assertThat(tooEarly).isFalse();
+            assertThat(led).isCompleted();
+        }
+    }
+
+    /** Other answers on the same connections would wait, too, each time that a client asks for the missing leader. */
+    @Test
+    void nobodyWaitsForAPartitionThatStaysWithoutLeader() throws NodeStartException {
+        partition.leaderId = NOBODY;
+        try (Liveness liveness = MemoryBackend.livenessOf(OTHER)) {
+            LeaderHandler leaders = MemoryBackend.of(node, liveness).leaders();
+            CompletableFuture<Void> first = leaders.awaitLiveLeaders(List.of(topic), PATIENCE);
+            boolean waits = !first.isDone();
+            for (int i = 0; !first.isDone() && i < 100; i++) {
+                node.timePasses();
+            }
+
+            boolean waitsAgain =
+                    !leaders.awaitLiveLeaders(List.of(topic), PATIENCE).isDone();
+            partition.leaderId = MemoryNode.NODE;
+            node.timePasses();
+            partition.leaderId = NOBODY;
+            CompletableFuture<Void> afterTheNextLeader = leaders.awaitLiveLeaders(List.of(topic), PATIENCE);
+
+            assertThat(waits).isTrue();
+            assertThat(first).isCompleted();
+            assertThat(waitsAgain).isFalse();
+            assertThat(afterTheNextLeader).isNotDone();
+        }
+    }
+
+    @Test
+    void anotherLeaderDoesNotEndTheWait() throws NodeStartException {
+        int preferred = topic.partitions().get(0).preferredLeader();
+        try (Liveness liveness = MemoryBackend.livenessOfNobody()) {
+            var leaders = MemoryBackend.of(node, liveness).leaders();
+
+            for (int leader : new int[] {0, preferred + 1, preferred}) {
+                partition.leaderId = leader;
+                assertThat(leaders.awaitPreferredLeaders(topic.id(), 0, Duration.ofMinutes(1))
+                                .isDone())
+                        .isEqualTo(leader == preferred);
+            }
+        }
+    }
+
+    @Test
+    void theTimeoutEndsTheWait() throws NodeStartException {
+        partition.leaderId = 0;
+        try (Liveness liveness = MemoryBackend.livenessOfNobody()) {
+            CompletableFuture<?> led = MemoryBackend.of(node, liveness)
+                    .leaders()
+                    .awaitPreferredLeaders(topic.id(), 0, Duration.ofMillis(1));
+
+            node.timePasses();
+
+            assertThat(led).isCompleted();
+        }
+    }
+}
