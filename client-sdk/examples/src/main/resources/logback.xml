@@ -8,11 +8,11 @@
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>
-      <!-- Kafka Streams asks for its own topics before it creates them. -->
+      <!-- Kafka Streams looks up its internal topics before it creates them. -->
       <pattern>%replace(%level %logger{0}: %msg%n){'^.*UNKNOWN_TOPIC_OR_PARTITION.*\R',''}%nopex</pattern>
     </encoder>
   </appender>
-  <!-- Whether the cluster can be reached. What else Kafka's clients warn of, they overcome by themselves. -->
+  <!-- Whether the cluster can be reached. Kafka's clients recover from their other warnings by themselves. -->
   <logger name="org.apache.kafka" level="ERROR"/>
   <logger name="org.apache.kafka.clients.NetworkClient" level="WARN"/>
   <root level="WARN">

@@ -14,7 +14,7 @@ public final class DidYouMean {
     /** At most three of {@code known}, nearest first, none further than a third of the typed name's length. */
     public static List<String> closest(String typed, Collection<String> known) {
         // The cost is quadratic, and a longer text is not a mistyped name.
-        if (typed.length() > Names.MOST_CHARACTERS) {
+        if (typed.length() > Names.MAX_LENGTH) {
             return List.of();
         }
         int furthest = Math.max(1, typed.length() / 3);

@@ -245,21 +245,25 @@ final class Mutants {
                     "what a handler still works on is committed",
                     List.of(in(SDK + "group.ProcessedOffsets", "committable")
                             .calls("java.util.TreeSet", "isEmpty")
-                            .becomes(SDK + "group.GroupBugs#nothingInHand")),
+                            .becomes(SDK + "group.GroupBugs#nothingInFlight")),
                     new Detector(
                             CLIENT,
                             SDK + "group.ProcessedOffsetsProperties",
-                            "everythingDeliveredBeforeTheCommittableOffsetIsDoneAndItIsAsHighAsCanBe",
+                            "theCommittableOffsetIsThatOfTheFirstUnfinishedRecord",
                             PURE,
                             "expected: ")),
             new Mutant(
                     "M17-client",
                     "the CRC of what was fetched is not looked at",
-                    List.of(in(SDK + "consumer.BatchCheck", "flaw")
+                    List.of(in(SDK + "consumer.BatchCheck", "violation")
                             .calls("io.raftlog.record.RecordBatch", "crcMatches")
                             .becomes(SDK + "consumer.FetchBugs#trusted")),
                     new Detector(
-                            CLIENT, SDK + "ConsumerFaultsTest", "aFlippedBitIsNeverGivenOut", PURE, "but was:.* 29L")),
+                            CLIENT,
+                            SDK + "ConsumerFaultsTest",
+                            "aCorruptBatchIsNeverReturned",
+                            PURE,
+                            "but was:.* 29L")),
             new Mutant(
                     "M17-start",
                     "the CRC of what a crash left is not looked at",
@@ -334,7 +338,7 @@ final class Mutants {
                     "M22",
                     "a batch whose outcome is unknown is sent again under a new sequence",
                     List.of(
-                            in(SDK + "producer.PartitionLane", "putOnWire")
+                            in(SDK + "producer.PartitionLane", "markInFlight")
                                     .reads(SDK + "producer.ProducerBatch", "identity")
                                     .becomes(SDK + "producer.LaneBugs#noneIfDoubtful"),
                             in(SDK + "producer.PartitionLane", "maySend")
@@ -346,7 +350,7 @@ final class Mutants {
                     new Detector(
                             CLIENT,
                             SDK + "producer.PartitionLaneProperties",
-                            "losesNothingAndDoublesNothing",
+                            "losesAndDuplicatesNothing",
                             PURE,
                             "nothing twice|nothing fails without a reason"),
                     simulation("nothing twice")),
@@ -359,7 +363,7 @@ final class Mutants {
                     new Detector(
                             CLIENT,
                             SDK + "producer.PartitionLaneProperties",
-                            "tellsTheTruthAboutWhatFails",
+                            "aDefiniteFailureMeansNotAppended",
                             PURE,
                             "certainly not appended"),
                     simulation("certainly not appended")),

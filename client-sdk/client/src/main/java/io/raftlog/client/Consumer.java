@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Reads records, either from partitions that the application assigns, or as a member of a consumer group ({@link
  * ConsumerBuilder#group}), where each partition is read by one member. A consumer sees only records that are on disk on
- * a majority of replicas, in offset order, each once. A record that was seen does not disappear. It sees the records of a
- * transaction once that is committed, and never those of an aborted one.
+ * a majority of replicas, in offset order, each once. A record that was seen does not disappear. It sees the records of
+ * a transaction once that is committed, and never those of an aborted one.
  *
  * <p>The position of a partition is the offset of the record that the next {@link #poll} returns first. Records after
  * it are prefetched in the background, up to {@link ConsumerBuilder#prefetchBytes}.
@@ -25,8 +25,8 @@ import java.util.concurrent.CompletableFuture;
  * ConsumerBuilder#progressTimeout}. In a rebalance only the partitions that move are paused. After a crash, records
  * from the committed offset on are read again: none is skipped, some may be processed twice.
  *
- * <p>Confined to one thread at a time, except for {@link #wakeup} and {@link #membership}. Calls that ask the cluster
- * throw {@link RefusedException} if it does not answer within the request timeout.
+ * <p>Confined to one thread at a time, except for {@link #wakeup} and {@link #membership}. Calls that query the cluster
+ * throw {@link RefusedException} after the request timeout.
  */
 public interface Consumer<K, V> extends AutoCloseable {
     /**
@@ -84,8 +84,8 @@ public interface Consumer<K, V> extends AutoCloseable {
     Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions);
 
     /**
-     * The offset after the last readable record. Includes every record that was acknowledged before this call, up to the
-     * first one of an open transaction.
+     * The offset after the last readable record. Includes every record that was acknowledged before this call, up to
+     * the first one of an open transaction.
      */
     Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions);
 
@@ -93,11 +93,11 @@ public interface Consumer<K, V> extends AutoCloseable {
     Map<TopicPartition, Optional<OffsetAndTimestamp>> offsetsForTimes(Map<TopicPartition, Instant> times);
 
     /**
-     * Commits everything that polls have returned, as processed. Waits for the answer.
+     * Commits everything that polls have returned, and blocks until the commit is acknowledged.
      *
      * @throws RefusedException if a partition is assigned to another member by now, or the group has removed this
      *     member
-     * @throws OutcomeUnknownException if there was no answer: the offsets may have been committed
+     * @throws OutcomeUnknownException if there was no response: the offsets may have been committed
      */
     void commitSync();
 

@@ -15,24 +15,24 @@ public interface ConsumerBuilder<K, V> {
     /** What to do if there is nothing to read at the position. Default: {@link OnTruncated#FAIL}. */
     ConsumerBuilder<K, V> onTruncated(OnTruncated policy);
 
-    /** The most records that one poll returns. Default: 10,000. */
+    /** The maximum number of records that one poll returns. Default: 10,000. */
     ConsumerBuilder<K, V> maxPollRecords(int records);
 
     /** How much is prefetched for one partition, and for all together. Default: 4 MiB and 32 MiB. */
     ConsumerBuilder<K, V> prefetchBytes(int perPartition, long total);
 
-    /** How long a node may wait for new records before it answers a fetch. Default: 500 ms. */
+    /** How long a node may hold a fetch while it waits for new records. Default: 500 ms. */
     ConsumerBuilder<K, V> fetchMaxWait(Duration wait);
 
-    /** How many bytes of new records a node waits for before it answers a fetch. Default: 1 byte; at most 1 MiB. */
+    /** How many bytes of new records a node waits for before it responds to a fetch. Default: 1 byte; at most 1 MiB. */
     ConsumerBuilder<K, V> fetchMinBytes(int bytes);
 
     /** Joins this consumer group, which then assigns the partitions. Default: no group. */
     ConsumerBuilder<K, V> group(String groupId);
 
     /**
-     * Makes this a static member with this name. While it is away for less than the group's session timeout, it keeps
-     * its partitions and there is no rebalance. A second consumer with the same name is refused. Default: none.
+     * Makes this a static member with this name. If it restarts within the group's session timeout, it keeps its
+     * partitions and there is no rebalance (KIP-345). A second consumer with the same name is refused. Default: none.
      */
     ConsumerBuilder<K, V> instanceId(String instanceId);
 
@@ -40,8 +40,8 @@ public interface ConsumerBuilder<K, V> {
     ConsumerBuilder<K, V> topics(String... topics);
 
     /**
-     * How often the offsets of processed records are committed, in the background. Default: every second. Not for {@link
-     * #process}.
+     * How often the offsets of processed records are committed, in the background. Default: every second. Not for
+     * {@link #process}.
      */
     ConsumerBuilder<K, V> commitEvery(Duration interval);
 
@@ -72,10 +72,10 @@ public interface ConsumerBuilder<K, V> {
     Subscription handle(RecordHandler<K, V> handler, HandlerOptions options);
 
     /**
-     * Joins the group and passes its records to a processor, which writes others for them. What it writes for a record
-     * and the offset of that record become visible together or not at all: exactly once, also when members or nodes fail.
-     * A member that has lost its partitions is refused, and all its output with it. While a record waits for a retry, the
-     * output for those after it in the partition waits, too. Requires {@link #group} and {@link #topics}.
+     * Joins the group and passes its records to a processor, with exactly-once semantics. The output for a record and
+     * the offset of that record are committed in one transaction, even if members or nodes fail. A member that has lost
+     * its partitions is fenced, and its uncommitted output is discarded. While a record waits for a retry, the output
+     * of later records in its partition is not committed. Requires {@link #group} and {@link #topics}.
      */
     Subscription process(RecordProcessor<K, V> processor, ProcessOptions options);
 

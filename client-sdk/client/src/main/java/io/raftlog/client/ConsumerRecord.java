@@ -90,7 +90,7 @@ public final class ConsumerRecord<K, V> {
                 .toList();
     }
 
-    /** Position and sizes, not the content. */
+    /** Topic, partition and offset; never the content. */
     @Override
     public String toString() {
         return topicPartition + "@" + offset();

@@ -7,6 +7,6 @@ import java.util.UUID;
  *
  * <p>Immutable.
  *
- * @param epoch the group generation; 0 before the first answer from the group
+ * @param epoch the group generation; 0 before the first response from the group
  */
 public record GroupMembership(String groupId, UUID memberId, int epoch) {}

@@ -15,16 +15,16 @@ import java.util.Optional;
  * @param retryDelays the delay before each retry of a failed record; only records with the same key wait meanwhile
  * @param deadLetterTopic receives records that failed for the last time; if empty, the subscription stops at such a
  *     record
- * @param maxInHand how many unfinished records of one partition are held before reading it pauses
+ * @param maxInFlight the number of unfinished records of a partition at which fetching it pauses
  */
 public record HandlerOptions(
-        int concurrency, List<Duration> retryDelays, Optional<String> deadLetterTopic, int maxInHand) {
+        int concurrency, List<Duration> retryDelays, Optional<String> deadLetterTopic, int maxInFlight) {
     public HandlerOptions {
         if (concurrency < 1 || concurrency > 1_000) {
             throw new IllegalArgumentException("concurrency " + concurrency + " is not in 1..1000");
         }
-        if (maxInHand < 1) {
-            throw new IllegalArgumentException("maxInHand " + maxInHand + " is less than 1");
+        if (maxInFlight < 1) {
+            throw new IllegalArgumentException("maxInHand " + maxInFlight + " is less than 1");
         }
         retryDelays = List.copyOf(retryDelays);
         retryDelays.forEach(delay -> Durations.requireNotNegative("retry delay", delay));
@@ -40,20 +40,20 @@ public record HandlerOptions(
     }
 
     public HandlerOptions withConcurrency(int keys) {
-        return new HandlerOptions(keys, retryDelays, deadLetterTopic, maxInHand);
+        return new HandlerOptions(keys, retryDelays, deadLetterTopic, maxInFlight);
     }
 
     /** Without arguments a record is not retried. */
     public HandlerOptions withRetryDelays(Duration... delays) {
-        return new HandlerOptions(concurrency, List.of(delays), deadLetterTopic, maxInHand);
+        return new HandlerOptions(concurrency, List.of(delays), deadLetterTopic, maxInFlight);
     }
 
     /** The topic must exist. {@link DeadLetter} describes its records. */
     public HandlerOptions withDeadLetterTopic(String topic) {
-        return new HandlerOptions(concurrency, retryDelays, Optional.of(topic), maxInHand);
+        return new HandlerOptions(concurrency, retryDelays, Optional.of(topic), maxInFlight);
     }
 
-    public HandlerOptions withMaxInHand(int records) {
+    public HandlerOptions withMaxInFlight(int records) {
         return new HandlerOptions(concurrency, retryDelays, deadLetterTopic, records);
     }
 }

@@ -4,10 +4,10 @@ import io.raftlog.client.error.RefusedException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the records that a {@link RecordProcessor} writes. They are sent after it has returned, and become visible
- * together with the offset of the record that it has processed.
+ * Collects the records that a {@link RecordProcessor} writes. They are sent after the processor has returned, and are
+ * committed in one transaction with the offset of the input record.
  *
- * <p>Thread-safe, until the processor returns; after that it takes nothing.
+ * <p>Thread-safe. After the processor has returned, {@code send} throws {@link IllegalStateException}.
  */
 public interface Output<K, V> {
     /**

@@ -10,16 +10,16 @@ import java.time.Duration;
  *
  * @param handling the same as for a {@link RecordHandler}; a dead letter is visible together with the offset of its
  *     record, and records count as unfinished until they are committed
- * @param commitInterval how long results are gathered before they become visible together
+ * @param commitInterval how long output is collected before its transaction is committed
  */
 public record ProcessOptions(HandlerOptions handling, Duration commitInterval) {
     public ProcessOptions {
         Durations.requirePositive("commitInterval", commitInterval);
     }
 
-    /** As {@link HandlerOptions#defaults}, with up to 10,000 records in hand; commits every 100 ms. */
+    /** As {@link HandlerOptions#defaults}, with up to 10,000 records in flight; commits every 100 ms. */
     public static ProcessOptions defaults() {
-        return new ProcessOptions(HandlerOptions.defaults().withMaxInHand(10_000), Duration.ofMillis(100));
+        return new ProcessOptions(HandlerOptions.defaults().withMaxInFlight(10_000), Duration.ofMillis(100));
     }
 
     public ProcessOptions withConcurrency(int keys) {
@@ -36,8 +36,8 @@ public record ProcessOptions(HandlerOptions handling, Duration commitInterval) {
         return new ProcessOptions(handling.withDeadLetterTopic(topic), commitInterval);
     }
 
-    public ProcessOptions withMaxInHand(int records) {
-        return new ProcessOptions(handling.withMaxInHand(records), commitInterval);
+    public ProcessOptions withMaxInFlight(int records) {
+        return new ProcessOptions(handling.withMaxInFlight(records), commitInterval);
     }
 
     public ProcessOptions withCommitInterval(Duration interval) {

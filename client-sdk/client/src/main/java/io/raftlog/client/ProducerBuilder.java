@@ -10,7 +10,7 @@ public interface ProducerBuilder<K, V> {
 
     /**
      * How long a record waits for others to share its batch, if no batch of its partition is in flight. Default: no
-     * wait. While one is in flight, records are always collected until it is answered, for at most 5 ms.
+     * wait. While one is in flight, records are always collected until it is acknowledged, for at most 5 ms.
      */
     ProducerBuilder<K, V> linger(Duration linger);
 
@@ -22,12 +22,12 @@ public interface ProducerBuilder<K, V> {
 
     /**
      * How long sending a record is retried before its future fails. Default: 2 minutes. A record that may already have
-     * been written is retried for at most 9 minutes after it was first sent, because partitions may forget a silent
-     * producer after 10.
+     * been written is retried for at most 9 minutes after it was first sent, because partitions may expire an idle
+     * producer after 10 minutes.
      */
     ProducerBuilder<K, V> deliveryTimeout(Duration timeout);
 
-    /** How long {@code send} may block for buffer space or the first look-up of a topic. Default: 1 minute. */
+    /** How long {@code send} may block for buffer space or the first lookup of a topic. Default: 1 minute. */
     ProducerBuilder<K, V> maxBlock(Duration duration);
 
     /** How keys are mapped to partitions. Default: the same partitions as Kafka's clients choose. */

@@ -17,7 +17,7 @@ public interface RaftlogClient extends AutoCloseable {
     /**
      * Connects to a cluster by the addresses of some of its nodes, {@code host:port[,host:port...]}.
      *
-     * @throws RefusedException if none of them answers; the message says what was tried
+     * @throws RefusedException if none of them responds; the message lists the attempts
      */
     static RaftlogClient connect(String bootstrapServers) {
         return connect(ClientConfig.of(bootstrapServers));

@@ -4,7 +4,7 @@ import io.raftlog.model.TopicPartition;
 import java.util.Set;
 
 /**
- * Is told when partitions are assigned to a consumer or taken from it. Called on the thread that runs {@link
+ * Notified when partitions are assigned to a consumer or revoked from it. Called on the thread that runs {@link
  * Consumer#poll} or {@link Consumer#close}, and may use the consumer. Other partitions continue meanwhile.
  */
 public interface RebalanceListener {

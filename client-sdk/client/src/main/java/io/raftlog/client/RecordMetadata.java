@@ -9,7 +9,7 @@ import io.raftlog.model.TopicPartition;
  *
  * @param timestamp milliseconds since 1970, as sent; in a topic with {@code message.timestamp.type=LogAppendTime} the
  *     record has the time of its append instead
- * @param duplicate true if an earlier attempt, whose answer was lost, had already appended the record; it is stored
+ * @param duplicate true if an earlier attempt, whose response was lost, had already appended the record; it is stored
  *     once, at this offset
  */
 public record RecordMetadata(TopicPartition topicPartition, long offset, long timestamp, boolean duplicate) {

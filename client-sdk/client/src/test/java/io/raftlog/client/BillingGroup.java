@@ -2,16 +2,16 @@ package io.raftlog.client;
 
 import io.raftlog.client.fake.FakeCluster;
 import io.raftlog.client.fake.ModelCoordinator;
-import io.raftlog.client.internal.RoutedClient;
 import io.raftlog.model.PartitionId;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 
-/** For tests of members of the group "billing", which reads "orders": a fake cluster, and a model of the coordinator. */
+/**
+ * For tests of members of the group "billing", which reads "orders": a fake cluster, and a model of the coordinator.
+ */
 abstract class BillingGroup {
-    static final Duration SOON = Duration.ofSeconds(10);
 
     final FakeCluster cluster;
     final ModelCoordinator coordinator = new ModelCoordinator(this::partitions);
@@ -21,7 +21,7 @@ abstract class BillingGroup {
     BillingGroup(int nodes, int partitions) {
         cluster = new FakeCluster(nodes);
         cluster.createTopic("orders", partitions);
-        client = RoutedClient.connect(cluster.config(), router -> coordinator);
+        client = cluster.connect(coordinator);
     }
 
     @AfterEach

@@ -17,16 +17,15 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A consumer whose leader is gone, whose position is, or whose records are not what was written. */
+/** A consumer under faults: a lost leader, a truncated position, corrupt records. */
 @Timeout(60)
 class ConsumerFaultsTest {
     private static final TopicPartition FIRST = new TopicPartition("orders", 0);
-    private static final Duration SOON = Duration.ofSeconds(5);
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
 
     private final Orders orders = new Orders();
     private final FakeCluster cluster = orders.cluster();
@@ -37,7 +36,7 @@ class ConsumerFaultsTest {
     }
 
     @Test
-    void aPoisonRecordHarmsOnlyItself() {
+    void anUndecodableRecordDoesNotAffectOthers() {
         orders.append(0, 0, 3, 1);
         try (Consumer<String, Long> consumer =
                 orders.client().consumer(Serdes.string(), Serdes.long64()).build()) {
@@ -56,7 +55,7 @@ class ConsumerFaultsTest {
     }
 
     @Test
-    void aTruncatedPositionIsToldWithTheValidRange() {
+    void aTruncatedPositionIsReportedWithTheValidRange() {
         orders.append(0, 0, 100, 10);
         orders.partition(0).truncateBefore(40);
         try (Consumer<String, String> consumer = orders.consumer().build()) {
@@ -91,7 +90,7 @@ class ConsumerFaultsTest {
     }
 
     @Test
-    void readingGoesOnWithTheNextLeader() {
+    void readingContinuesAtTheNewLeader() {
         orders.append(0, 0, 500, 10);
         try (Consumer<String, String> consumer =
                 orders.consumer().prefetchBytes(1_000, 4_000).maxPollRecords(50).build()) {
@@ -101,7 +100,7 @@ class ConsumerFaultsTest {
             orders.partition(0).elect(2);
 
             while (read.size() < 500) {
-                consumer.poll(SOON).forEach(read::add);
+                consumer.poll(POLL_TIMEOUT).forEach(read::add);
             }
 
             assertThat(read).extracting(ConsumerRecord::offset).isEqualTo(offsets(0, 500));
@@ -109,15 +108,10 @@ class ConsumerFaultsTest {
     }
 
     @Test
-    void aFlippedBitIsNeverGivenOut() {
+    void aCorruptBatchIsNeverReturned() {
         orders.append(0, 0, 30, 10);
         FakePartition partition = orders.partition(0);
-        AtomicBoolean second = new AtomicBoolean();
-        partition.tamper(bytes -> {
-            boolean isSecond = bytes.getLong(0) == 10;
-            second.set(isSecond);
-            return isSecond ? bytes.put(80, (byte) (bytes.get(80) ^ 1)) : bytes;
-        });
+        partition.tamper(bytes -> bytes.getLong(0) == 10 ? bytes.put(80, (byte) (bytes.get(80) ^ 1)) : bytes);
         try (Consumer<String, String> consumer = orders.consumer().build()) {
             consumer.assign(List.of(FIRST));
             assertThat(read(consumer, 10)).extracting(ConsumerRecord::offset).isEqualTo(offsets(0, 10));
@@ -133,7 +127,7 @@ class ConsumerFaultsTest {
     }
 
     @Test
-    void aGapInTheOffsetsIsNotPassedOver() {
+    void aGapInTheOffsetsIsNotSkipped() {
         orders.append(0, 0, 30, 10);
         orders.partition(0).tamper(bytes -> bytes.getLong(0) == 20 ? bytes.putLong(0, 25) : bytes);
         try (Consumer<String, String> consumer = orders.consumer().build()) {
@@ -145,7 +139,7 @@ class ConsumerFaultsTest {
     }
 
     @Test
-    void aTopicCreatedAgainIsNoticed() {
+    void aRecreatedTopicIsDetected() {
         orders.append(0, 0, 10, 10);
         try (Consumer<String, String> consumer = orders.consumer().build()) {
             consumer.assign(List.of(FIRST));

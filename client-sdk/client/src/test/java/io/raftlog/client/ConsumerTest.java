@@ -3,13 +3,14 @@ package io.raftlog.client;
 import static io.raftlog.client.Orders.numbers;
 import static io.raftlog.client.Orders.offsets;
 import static io.raftlog.client.Orders.read;
+import static io.raftlog.client.fake.Conditions.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.admin.TopicChange;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.client.fake.FakeCluster;
+import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.record.CompressionCodec;
@@ -26,11 +27,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a consumer is given, from where on, and how much of it. */
+/** Assignment, seeking, pausing and the limits of a consumer without a group. */
 @Timeout(60)
 class ConsumerTest {
     private static final TopicPartition FIRST = new TopicPartition("orders", 0);
-    private static final Duration SOON = Duration.ofSeconds(5);
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
 
     private final Orders orders = new Orders();
     private final FakeCluster cluster = orders.cluster();
@@ -116,7 +117,7 @@ class ConsumerTest {
     }
 
     @Test
-    void seekingAgainAndAgainNeverGivesARecordOfAnotherPlace() {
+    void repeatedSeeksNeverReturnARecordOfAnEarlierPosition() {
         orders.append(0, 0, 2_000, 7);
         try (Consumer<String, String> consumer =
                 orders.consumer().maxPollRecords(3).prefetchBytes(2_000, 4_000).build()) {
@@ -134,7 +135,7 @@ class ConsumerTest {
     }
 
     @Test
-    void offsetsAreToldForAnyPartitionAndTime() {
+    void offsetsCanBeLookedUpForUnassignedPartitions() {
         orders.append(0, 0, 100, 10);
         orders.partition(0).truncateBefore(20);
         TopicPartition empty = new TopicPartition("orders", 1);
@@ -183,19 +184,19 @@ class ConsumerTest {
     }
 
     @Test
-    void onePollGivesNoMoreThanItMayAndServesAllPartitions() {
+    void aPollRespectsMaxPollRecordsAndServesAllPartitions() {
         orders.append(0, 0, 100, 10);
         orders.append(1, 0, 100, 10);
         try (Consumer<String, String> consumer =
                 orders.consumer().maxPollRecords(7).build()) {
             consumer.assignTopic("orders");
-            consumer.pause(consumer.assignment());
-            consumer.poll(Duration.ofSeconds(1));
-            consumer.resume(consumer.assignment());
+            // A fetch from the end shows that all records before it are buffered.
+            await().until(() -> orders.partition(0).lastFetchOffset() == 100
+                    && orders.partition(1).lastFetchOffset() == 100);
             List<Integer> served = new ArrayList<>();
             int count = 0;
             while (count < 200) {
-                ConsumerRecords<String, String> records = consumer.poll(SOON);
+                ConsumerRecords<String, String> records = consumer.poll(POLL_TIMEOUT);
                 assertThat(records.count()).isLessThanOrEqualTo(7);
                 records.partitions().forEach(partition -> served.add(partition.partition()));
                 count += records.count();
@@ -205,12 +206,12 @@ class ConsumerTest {
     }
 
     @Test
-    void fetchingStopsAheadOfAReaderThatDoesNotRead() {
+    void prefetchingStopsWhenTheBufferIsFull() {
         orders.append(0, 0, 10_000, 10);
         try (Consumer<String, String> consumer =
                 orders.consumer().prefetchBytes(5_000, 10_000).maxPollRecords(1).build()) {
             consumer.assign(List.of(FIRST));
-            consumer.poll(SOON);
+            consumer.poll(POLL_TIMEOUT);
             await().during(Duration.ofMillis(200)).until(() -> cluster.fetches() < 20);
 
             assertThat(read(consumer, 9_999)).hasSize(9_999);
@@ -221,26 +222,25 @@ class ConsumerTest {
     void wakeupEndsAPollFromAnotherThread() {
         try (Consumer<String, String> consumer = orders.consumer().build()) {
             consumer.assign(List.of(FIRST));
-            CompletableFuture<ConsumerRecords<String, String>> polled =
+            CompletableFuture<ConsumerRecords<String, String>> pending =
                     CompletableFuture.supplyAsync(() -> consumer.poll(Duration.ofSeconds(50)));
             await().until(() -> cluster.fetches() > 0);
             consumer.wakeup();
 
-            assertThat(polled.join().isEmpty()).isTrue();
+            assertThat(pending.join().isEmpty()).isTrue();
         }
     }
 
     @Test
-    void aSecondThreadIsTurnedAway() {
+    void aSecondThreadIsRejected() throws InterruptedException {
         try (Consumer<String, String> consumer = orders.consumer().build()) {
             consumer.assign(List.of(FIRST));
-            CompletableFuture<ConsumerRecords<String, String>> polled =
-                    CompletableFuture.supplyAsync(() -> consumer.poll(Duration.ofSeconds(50)));
-            await().until(() -> cluster.fetches() > 0);
+            Thread poller = DaemonThreads.start("poller", () -> consumer.poll(Duration.ofSeconds(50)));
+            await().until(() -> poller.getState() == Thread.State.TIMED_WAITING);
 
             assertThatThrownBy(() -> consumer.position(FIRST)).isInstanceOf(ConcurrentModificationException.class);
             consumer.wakeup();
-            polled.join();
+            poller.join();
         }
     }
 
@@ -252,12 +252,12 @@ class ConsumerTest {
                         assertThat(refused.code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC);
                         assertThat(refused.hint()).contains("orders");
                     });
-            assertThatThrownBy(() -> consumer.poll(SOON)).isInstanceOf(IllegalStateException.class);
+            assertThatThrownBy(() -> consumer.poll(POLL_TIMEOUT)).isInstanceOf(IllegalStateException.class);
         }
     }
 
     @Test
-    void nonsenseSettingsAreRefusedByName() {
+    void invalidSettingsAreRejectedByName() {
         assertThatThrownBy(() -> orders.consumer().maxPollRecords(0)).hasMessageContaining("maxPollRecords 0");
         assertThatThrownBy(() -> orders.consumer().prefetchBytes(10, 5)).hasMessageContaining("total 5");
         assertThatThrownBy(() -> orders.consumer().fetchMaxWait(Duration.ofHours(1)))

@@ -6,6 +6,7 @@ import io.raftlog.client.fake.FakeCluster;
 import io.raftlog.client.fake.FakePartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.ProduceResponse;
+import io.raftlog.tier.Slow;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,12 +20,14 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 
+/** A producer and a consumer on real threads. The seed chooses the faults, but not the interleaving. */
+@Slow("writes and reads under faults, in real time")
 class FaultsProperties {
     private static final int PARTITIONS = 3;
     private static final int RECORDS = 600;
 
     @Property(tries = 8, shrinking = ShrinkingMode.OFF)
-    void whateverFailsOnTheWayEachRecordIsThereOnceInOrderAndReadThatWay(@ForAll long seed) {
+    void underFaultsEachRecordIsWrittenAndReadOnceInOrder(@ForAll long seed) {
         Random random = new Random(seed);
         try (FakeCluster cluster = new FakeCluster(3)) {
             List<FakePartition> partitions = cluster.createTopic("t", PARTITIONS);
@@ -59,8 +62,8 @@ class FaultsProperties {
         }
     }
 
-    private static CompletableFuture<ProduceResponse> unreliable(FakePartition partition, ByteBuffer batch, int luck) {
-        return switch (luck) {
+    private static CompletableFuture<ProduceResponse> unreliable(FakePartition partition, ByteBuffer batch, int draw) {
+        return switch (draw) {
             case 0 -> FakeCluster.refuse(ErrorCode.BUSY, "unlucky");
             case 1 -> FakeCluster.refuse(ErrorCode.LEADERSHIP_LOST, "before it was appended");
             case 2 -> {
@@ -69,7 +72,7 @@ class FaultsProperties {
             }
             case 3 -> {
                 partition.append(batch);
-                yield CompletableFuture.failedFuture(new IllegalStateException("answer lost"));
+                yield CompletableFuture.failedFuture(new IllegalStateException("response lost"));
             }
             default -> CompletableFuture.completedFuture(partition.append(batch));
         };

@@ -1,13 +1,13 @@
 package io.raftlog.client;
 
+import static io.raftlog.client.fake.Conditions.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.error.OffsetOutOfRangeException;
 import io.raftlog.client.error.RefusedException;
-import io.raftlog.client.group.CoordinatorClient.InHand;
+import io.raftlog.client.group.CoordinatorClient.InFlight;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;
@@ -43,17 +43,17 @@ class GroupConsumerTest extends BillingGroup {
 
     private static List<ConsumerRecord<String, String>> poll(Consumer<String, String> consumer, int count) {
         List<ConsumerRecord<String, String>> read = new ArrayList<>();
-        await().atMost(SOON).until(() -> {
+        await().until(() -> {
             consumer.poll(SHORT).forEach(read::add);
             return read.size() >= count;
         });
         return read;
     }
 
-    /** Polls all of them until each has as many partitions. */
+    /** Polls the consumers until each has the given number of partitions. */
     @SafeVarargs
     private static void settle(int each, Consumer<String, String>... consumers) {
-        await().atMost(SOON).until(() -> {
+        await().until(() -> {
             boolean settled = true;
             for (Consumer<String, String> consumer : consumers) {
                 consumer.poll(SHORT);
@@ -71,7 +71,7 @@ class GroupConsumerTest extends BillingGroup {
         try (Consumer<String, String> consumer = member().build()) {
             assertThat(poll(consumer, 40)).hasSize(40);
 
-            await().atMost(SOON).untilAsserted(() -> {
+            await().untilAsserted(() -> {
                 consumer.poll(SHORT);
                 assertThat(coordinator.committed(id(3))).contains(10L);
             });
@@ -95,21 +95,21 @@ class GroupConsumerTest extends BillingGroup {
 
     @Test
     void onlyPartitionsThatMoveStop() {
-        List<String> heard = new ArrayList<>();
+        List<String> events = new ArrayList<>();
         try (Consumer<String, String> first =
-                member().onRebalance(record("first", heard)).build()) {
+                member().onRebalance(record("first", events)).build()) {
             settle(4, first);
             try (Consumer<String, String> second =
-                    member().onRebalance(record("second", heard)).build()) {
+                    member().onRebalance(record("second", events)).build()) {
                 settle(2, first, second);
 
                 Set<TopicPartition> all = new HashSet<>(first.assignment());
                 all.addAll(second.assignment());
                 assertThat(all).hasSize(4);
-                assertThat(heard).hasSize(3);
-                assertThat(heard.get(0)).isEqualTo("first assigned 4");
-                assertThat(heard.get(1)).isEqualTo("first revoked 2");
-                assertThat(heard.get(2)).isEqualTo("second assigned 2");
+                assertThat(events).hasSize(3);
+                assertThat(events.get(0)).isEqualTo("first assigned 4");
+                assertThat(events.get(1)).isEqualTo("first revoked 2");
+                assertThat(events.get(2)).isEqualTo("second assigned 2");
             }
             settle(4, first);
         }
@@ -117,7 +117,7 @@ class GroupConsumerTest extends BillingGroup {
 
     @Test
     void aPartitionMovesLongBeforeTheNextHeartbeat() {
-        coordinator.beatEvery(Duration.ofHours(1));
+        coordinator.setHeartbeatInterval(Duration.ofHours(1));
         try (Consumer<String, String> first = member().build()) {
             settle(4, first);
             try (Consumer<String, String> second = member().build()) {
@@ -127,21 +127,21 @@ class GroupConsumerTest extends BillingGroup {
         }
     }
 
-    private static RebalanceListener record(String who, List<String> heard) {
+    private static RebalanceListener record(String name, List<String> events) {
         return new RebalanceListener() {
             @Override
             public void assigned(Set<TopicPartition> partitions) {
-                heard.add(who + " assigned " + partitions.size());
+                events.add(name + " assigned " + partitions.size());
             }
 
             @Override
             public void revoked(Set<TopicPartition> partitions) {
-                heard.add(who + " revoked " + partitions.size());
+                events.add(name + " revoked " + partitions.size());
             }
 
             @Override
             public void lost(Set<TopicPartition> partitions) {
-                heard.add(who + " lost " + partitions.size());
+                events.add(name + " lost " + partitions.size());
             }
         };
     }
@@ -156,7 +156,7 @@ class GroupConsumerTest extends BillingGroup {
                         .commitEvery(Duration.ofHours(1))
                         .build();
                 Consumer<String, String> second = member().build()) {
-            await().atMost(SOON).until(() -> {
+            await().until(() -> {
                 first.poll(SHORT).forEach(record -> read.add(record.toString()));
                 second.poll(SHORT).forEach(record -> read.add(record.toString()));
                 return read.size() >= 400;
@@ -173,14 +173,14 @@ class GroupConsumerTest extends BillingGroup {
         try (Consumer<String, String> consumer = member().build()) {
             poll(consumer, 3);
 
-            await().atMost(SOON).until(() -> coordinator.inHand().stream().anyMatch(each -> each.forMs() > 100));
-            InHand slow = coordinator.inHand().get(0);
+            await().until(() -> coordinator.inFlight().stream().anyMatch(each -> each.forMs() > 100));
+            InFlight slow = coordinator.inFlight().get(0);
             assertThat(slow.partition()).isEqualTo(id(1));
             assertThat(slow.offset()).isZero();
             assertThat(coordinator.members()).hasSize(1);
 
             consumer.poll(SHORT);
-            await().atMost(SOON).until(() -> coordinator.inHand().isEmpty());
+            await().until(() -> coordinator.inFlight().isEmpty());
         }
     }
 
@@ -189,15 +189,17 @@ class GroupConsumerTest extends BillingGroup {
         produce(1, 3);
         try (Consumer<String, String> consumer = member().build()) {
             poll(consumer, 3);
-            await().atMost(SOON).until(() -> coordinator.idle().toMillis() > 500);
+            cluster.clock().advance(Duration.ofSeconds(1));
+            await().until(() -> coordinator.idle().toMillis() > 500);
 
-            await().atMost(SOON).until(() -> {
+            await().until(() -> {
                 consumer.commitSync();
                 return coordinator.idle().toMillis() < 500;
             });
-            await().atMost(SOON).until(() -> coordinator.idle().toMillis() > 500);
+            cluster.clock().advance(Duration.ofSeconds(1));
+            await().until(() -> coordinator.idle().toMillis() > 500);
 
-            await().atMost(SOON).until(() -> {
+            await().until(() -> {
                 consumer.poll(SHORT);
                 return coordinator.idle().toMillis() < 500;
             });
@@ -205,11 +207,11 @@ class GroupConsumerTest extends BillingGroup {
     }
 
     @Test
-    void whoWasThrownOutCannotCommitAndComesBack() {
+    void aFencedMemberCannotCommitAndRejoins() {
         produce(0, 10);
-        List<String> heard = new ArrayList<>();
+        List<String> events = new ArrayList<>();
         try (Consumer<String, String> consumer =
-                member().commitManually().onRebalance(record("it", heard)).build()) {
+                member().commitManually().onRebalance(record("it", events)).build()) {
             poll(consumer, 10);
             coordinator.expireAll();
 
@@ -219,14 +221,14 @@ class GroupConsumerTest extends BillingGroup {
             assertThat(coordinator.committed(id(0))).isEmpty();
 
             assertThat(poll(consumer, 10).get(0).offset()).isZero();
-            assertThat(heard).containsExactly("it assigned 4", "it lost 4", "it assigned 4");
+            assertThat(events).containsExactly("it assigned 4", "it lost 4", "it assigned 4");
             consumer.commitSync();
             assertThat(coordinator.committed(id(0))).contains(10L);
         }
     }
 
     @Test
-    void anOffsetGoesBackOnlyWhenThatIsSaid() {
+    void onlyRewindLowersACommittedOffset() {
         produce(0, 10);
         try (Consumer<String, String> consumer = member().commitManually().build()) {
             poll(consumer, 10);
@@ -250,7 +252,7 @@ class GroupConsumerTest extends BillingGroup {
             poll(consumer, 2);
             consumer.seek(orders(0), 9);
             consumer.pause(Set.of(orders(0)));
-            await().atMost(SOON).until(() -> {
+            await().until(() -> {
                 consumer.poll(SHORT);
                 return coordinator.committed(id(0)).isPresent();
             });
@@ -259,7 +261,7 @@ class GroupConsumerTest extends BillingGroup {
     }
 
     @Test
-    void aNewGroupBeginsWhereItIsToldAndKeepsThatPlace() {
+    void aNewGroupCommitsItsStartOffset() {
         produce(0, 10);
         try (Consumer<String, String> consumer =
                 member().startFrom(StartFrom.end()).build()) {
@@ -288,7 +290,7 @@ class GroupConsumerTest extends BillingGroup {
     }
 
     @Test
-    void whatWasDeletedBeforeItWasReadIsToldWithCounts() {
+    void recordsDeletedBeforeTheyWereReadAreReported() {
         produce(0, 10);
         coordinator.commit(id(0), 2);
         cluster.partition("orders", 0).truncateBefore(6);
@@ -302,7 +304,7 @@ class GroupConsumerTest extends BillingGroup {
     }
 
     @Test
-    void twoWithOneInstanceIdAreNotTaken() {
+    void aSecondMemberWithTheSameInstanceIdIsRefused() {
         try (Consumer<String, String> first = member().instanceId("bill-1").build()) {
             settle(4, first);
 
@@ -315,27 +317,27 @@ class GroupConsumerTest extends BillingGroup {
     }
 
     @Test
-    void aCoordinatorThatIsSilentForAWhileChangesNothing() {
+    void aCoordinatorOutageCausesNoRebalance() {
         produce(0, 10);
-        List<String> heard = new ArrayList<>();
+        List<String> events = new ArrayList<>();
         try (Consumer<String, String> consumer =
-                member().onRebalance(record("it", heard)).build()) {
+                member().onRebalance(record("it", events)).build()) {
             poll(consumer, 10);
             coordinator.silent(true);
             produce(1, 5);
             assertThat(poll(consumer, 5)).hasSize(5);
             coordinator.silent(false);
 
-            await().atMost(SOON).until(() -> {
+            await().until(() -> {
                 consumer.poll(SHORT);
                 return coordinator.committed(id(1)).isPresent();
             });
-            assertThat(heard).containsExactly("it assigned 4");
+            assertThat(events).containsExactly("it assigned 4");
         }
     }
 
     @Test
-    void aListenerMayCommitWhatItIsAboutToLose() {
+    void aListenerMayCommitRevokedPartitions() {
         produce(0, 10);
         List<Consumer<String, String>> self = new ArrayList<>();
         try (Consumer<String, String> consumer = member().commitManually()
@@ -353,7 +355,7 @@ class GroupConsumerTest extends BillingGroup {
     }
 
     @Test
-    void whoIsInNoGroupCannotSubscribeAndWhoIsCannotAssign() {
+    void subscribeNeedsAGroupAndAssignForbidsOne() {
         try (Consumer<String, String> alone =
                         client.consumer(Serdes.string(), Serdes.string()).build();
                 Consumer<String, String> consumer = member().build()) {

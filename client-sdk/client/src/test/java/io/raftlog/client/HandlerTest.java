@@ -1,8 +1,9 @@
 package io.raftlog.client;
 
+import static io.raftlog.client.fake.Conditions.TIMEOUT;
+import static io.raftlog.client.fake.Conditions.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.error.HandlerFailedException;
 import io.raftlog.client.error.RefusedException;
@@ -23,6 +24,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -50,11 +52,11 @@ class HandlerTest extends BillingGroup {
     }
 
     private void awaitHandled(int count) {
-        await().atMost(SOON).until(() -> handled.size() >= count);
+        await().until(() -> handled.size() >= count);
     }
 
     @Test
-    void keysAreWorkedOnInParallelAndEachInOrder() throws Exception {
+    void keysAreProcessedInParallelAndEachInOrder() throws Exception {
         produce(0, "slow", "s1", "s2");
         produce(0, "quick", "q1", "q2");
         CountDownLatch quickIsDone = new CountDownLatch(2);
@@ -78,7 +80,7 @@ class HandlerTest extends BillingGroup {
     }
 
     @Test
-    void nothingBehindARecordInHandIsCommitted() throws Exception {
+    void noOffsetAfterAnInFlightRecordIsCommitted() throws Exception {
         produce(0, "slow", "s1");
         produce(0, "quick", "q1", "q2");
         produce(1, "quick", "q3");
@@ -91,27 +93,22 @@ class HandlerTest extends BillingGroup {
                                     handled.add(String.valueOf(record.value()));
                                 },
                                 AT_ONCE.withConcurrency(2));
-                // A failure below must not leave it waiting for the handler.
+                // If an assertion fails, close must not wait for the handler.
                 AutoCloseable released = release::countDown) {
             awaitHandled(3);
-            await().atMost(SOON)
-                    .untilAsserted(
-                            () -> assertThat(coordinator.committed(id(1))).contains(1L));
+            await().untilAsserted(() -> assertThat(coordinator.committed(id(1))).contains(1L));
             assertThat(coordinator.committed(id(0)).orElse(0L)).isZero();
-            await().atMost(SOON)
-                    .until(() -> coordinator.inHand().stream()
-                            .anyMatch(each -> each.partition().equals(id(0)) && each.offset() == 0));
+            await().until(() -> coordinator.inFlight().stream()
+                    .anyMatch(each -> each.partition().equals(id(0)) && each.offset() == 0));
             release.countDown();
 
-            await().atMost(SOON)
-                    .untilAsserted(
-                            () -> assertThat(coordinator.committed(id(0))).contains(3L));
+            await().untilAsserted(() -> assertThat(coordinator.committed(id(0))).contains(3L));
         }
         assertThat(coordinator.commits(id(0))).isSorted();
     }
 
     @Test
-    void aRecordThatFailsIsTriedAgainWhileOtherKeysGoOn() {
+    void aFailedRecordIsRetriedWhileOtherKeysContinue() {
         produce(0, "bad", "b1", "b2");
         produce(0, "good", "g1", "g2");
         Map<String, Integer> attempts = new ConcurrentHashMap<>();
@@ -132,7 +129,7 @@ class HandlerTest extends BillingGroup {
     }
 
     @Test
-    void whatFailsForTheLastTimeGoesToItsTopicWithItsOriginAndTheReason() {
+    void aDeadLetterHasItsOriginAndTheReason() {
         produce(0, "k", "v1", "bad", "v2");
         try (Subscription running = member().handle(
                         record -> {
@@ -143,16 +140,15 @@ class HandlerTest extends BillingGroup {
                         },
                         AT_ONCE.withRetryDelays(Duration.ofMillis(1)).withDeadLetterTopic("orders.dead"))) {
             awaitHandled(2);
-            await().atMost(SOON)
-                    .untilAsserted(
-                            () -> assertThat(coordinator.committed(id(0))).contains(3L));
+            await().untilAsserted(() -> assertThat(coordinator.committed(id(0))).contains(3L));
             assertThat(running.whenStopped()).isNotDone();
         }
         Map<String, String> headers = new HashMap<>();
         try (Consumer<String, String> dead =
                 client.consumer(Serdes.string(), Serdes.string()).build()) {
             dead.assignTopic("orders.dead");
-            ConsumerRecord<String, String> letter = dead.poll(SOON).iterator().next();
+            ConsumerRecord<String, String> letter =
+                    dead.poll(TIMEOUT).iterator().next();
             assertThat(letter.key()).isEqualTo("k");
             assertThat(letter.value()).isEqualTo("bad");
             letter.headers().forEach(header -> headers.put(header.key(), header.valueAsString()));
@@ -167,7 +163,7 @@ class HandlerTest extends BillingGroup {
     }
 
     @Test
-    void withoutATopicForDeadLettersItStopsAndCommitsNothingBehindTheFailure() {
+    void withoutADeadLetterTopicTheSubscriptionStopsAtTheFailedRecord() {
         produce(0, "k", "v1", "bad", "v2");
         Subscription running = member().handle(
                         record -> {
@@ -192,7 +188,7 @@ class HandlerTest extends BillingGroup {
     }
 
     @Test
-    void anErrorInAListenerStopsItWithAWordAndItsPartitionsAreFree() {
+    void anErrorInAListenerStopsTheSubscriptionAndLeavesTheGroup() {
         Subscription running = member().onRebalance(new RebalanceListener() {
                     @Override
                     public void assigned(Set<TopicPartition> partitions) {
@@ -201,13 +197,13 @@ class HandlerTest extends BillingGroup {
                 })
                 .handle(record -> handled.add(String.valueOf(record.value())), AT_ONCE);
 
-        assertThatThrownBy(() -> running.whenStopped().get(SOON.toSeconds(), TimeUnit.SECONDS))
+        assertThatThrownBy(() -> running.whenStopped().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                 .hasRootCauseMessage("not mine");
         assertThat(coordinator.members()).isEmpty();
     }
 
     @Test
-    void oneThatCannotBeClosedInOrderKeepsNothingElseFromIt() {
+    void aConsumerThatFailsToCloseDoesNotKeepProducersFromFlushing() {
         Consumer<String, String> member = member().onRebalance(new RebalanceListener() {
                     @Override
                     public void revoked(Set<TopicPartition> partitions) {
@@ -215,7 +211,7 @@ class HandlerTest extends BillingGroup {
                     }
                 })
                 .build();
-        await().atMost(SOON).until(() -> {
+        await().until(() -> {
             member.poll(Duration.ofMillis(10));
             return !member.assignment().isEmpty();
         });
@@ -234,7 +230,7 @@ class HandlerTest extends BillingGroup {
     }
 
     @Test
-    void bytesThatDoNotFitAreNotTriedAgain() {
+    void anUndecodableRecordIsNotRetried() {
         produce(0, "k", "1234");
         AtomicInteger attempts = new AtomicInteger();
         try (Subscription running = client.consumer(Serdes.string(), Serdes.long64())
@@ -252,7 +248,7 @@ class HandlerTest extends BillingGroup {
     }
 
     @Test
-    void itReadsNoFurtherThanItMayHaveInHand() throws Exception {
+    void aPartitionThatPausedAtMaxInFlightResumes() throws Exception {
         produce(0, "k", IntStream.range(0, 200).mapToObj(i -> "v" + i).toArray(String[]::new));
         CountDownLatch release = new CountDownLatch(1);
         try (Subscription running = member().maxPollRecords(5)
@@ -261,8 +257,8 @@ class HandlerTest extends BillingGroup {
                             release.await();
                             handled.add(String.valueOf(record.value()));
                         },
-                        AT_ONCE.withMaxInHand(20))) {
-            await().atMost(SOON).until(() -> !coordinator.inHand().isEmpty());
+                        AT_ONCE.withMaxInFlight(20))) {
+            await().until(() -> !coordinator.inFlight().isEmpty());
             release.countDown();
             awaitHandled(200);
         }
@@ -270,17 +266,17 @@ class HandlerTest extends BillingGroup {
     }
 
     @Test
-    void aPartitionThatMovesTakesItsCommitAlongAndOthersGoOn() {
+    void aRebalanceRepeatsNoRecord() {
         produce(0, "a", IntStream.range(0, 100).mapToObj(i -> "a" + i).toArray(String[]::new));
         produce(1, "b", IntStream.range(0, 100).mapToObj(i -> "b" + i).toArray(String[]::new));
         RecordHandler<String, String> slowly = record -> {
-            await().pollDelay(Duration.ofMillis(2)).until(() -> true);
+            LockSupport.parkNanos(Duration.ofMillis(2).toNanos());
             handled.add(String.valueOf(record.value()));
         };
         try (Subscription first = member().handle(slowly, AT_ONCE.withConcurrency(2))) {
             awaitHandled(20);
             try (Subscription second = member().handle(slowly, AT_ONCE)) {
-                await().atMost(SOON).until(() -> second.assignment().size() == 1);
+                await().until(() -> second.assignment().size() == 1);
                 awaitHandled(200);
             }
         }
@@ -288,7 +284,7 @@ class HandlerTest extends BillingGroup {
     }
 
     @Test
-    void aTopicForDeadLettersMustExist() {
+    void theDeadLetterTopicMustExist() {
         assertThatThrownBy(() -> member().handle(record -> {}, AT_ONCE.withDeadLetterTopic("orders.deaf")))
                 .isInstanceOfSatisfying(
                         RefusedException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC));
@@ -298,21 +294,20 @@ class HandlerTest extends BillingGroup {
     }
 
     @Test
-    void aSubscriberGetsAsManyAsItAsksForInOrder() {
+    void aSubscriberGetsAsManyRecordsAsItRequestsInOrder() {
         produce(0, "a", "1", "2", "3", "4");
         Collecting subscriber = new Collecting();
         member().publisher().subscribe(subscriber);
         subscriber.upstream().request(3);
 
         awaitHandled(3);
-        await().atMost(SOON)
-                .untilAsserted(() -> assertThat(coordinator.committed(id(0))).contains(3L));
+        await().untilAsserted(() -> assertThat(coordinator.committed(id(0))).contains(3L));
         assertThat(handled).containsExactly("1", "2", "3");
         subscriber.upstream().request(1);
         awaitHandled(4);
         subscriber.upstream().cancel();
 
-        await().atMost(SOON).until(() -> coordinator.members().isEmpty());
+        await().until(() -> coordinator.members().isEmpty());
         assertThat(coordinator.committed(id(0))).contains(4L);
         assertThat(subscriber.ends).isEmpty();
     }

@@ -1,8 +1,8 @@
 package io.raftlog.client;
 
+import static io.raftlog.client.fake.Conditions.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Message;
 import io.raftlog.client.error.RaftlogException;
@@ -24,23 +24,18 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A coordinator whose answers are invalid, and nodes that name a wrong one: a member fails with a declared error, or
- * keeps trying, within its timeouts; and joins once the coordinator behaves again.
+ * The coordinator sends invalid responses, and nodes name a wrong coordinator. A member retries or fails with a
+ * declared error, within its timeouts, and rejoins once the responses are valid again.
  */
-@Slow("waits for calls that get no answer, hundreds of times")
+@Slow("makes hundreds of calls, and counts heartbeats in real time")
 @Timeout(180)
 class HostileCoordinatorTest {
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
-
-    /** A member that was told so sends its next heartbeat after a minute. */
-    private static final Duration SOON = Duration.ofSeconds(80);
 
     private static final Duration SHORT = Duration.ofMillis(20);
     private static final int PARTITIONS = 2;
@@ -53,22 +48,14 @@ class HostileCoordinatorTest {
             FetchOffsetsResponse.class,
             GetMetadataResponse.class);
 
-    /** Some for every 10 ms, which is how often the coordinator may ask for one: those that are asked again are counted, too. */
-    private static final int MOST_BEATS_PER_SECOND = 400;
+    /** Four for each 10 ms, the shortest heartbeat interval, because retries count too. */
+    private static final int MAX_HEARTBEATS_PER_SECOND = 400;
 
     private final FakeCluster cluster = new FakeCluster(2);
     private final ModelCoordinator coordinator = new ModelCoordinator(this::partitions);
 
     private interface Call {
         void make() throws Exception;
-    }
-
-    /** The first call of a process may take longer than these tests let any. */
-    @BeforeAll
-    static void connectOnce() {
-        try (FakeCluster any = new FakeCluster(1)) {
-            RaftlogClient.connect(any.config()).close();
-        }
     }
 
     @BeforeEach
@@ -92,72 +79,75 @@ class HostileCoordinatorTest {
 
     @ParameterizedTest
     @ValueSource(longs = {2, 3, 13})
-    void nonsenseEndsInADeclaredErrorAndASaneCoordinatorIsJoinedLater(long seed) {
+    void invalidResponsesCauseOnlyDeclaredErrorsAndTheMemberRecovers(long seed) {
         Nonsense nonsense = new Nonsense(seed);
         Random random = new Random(seed);
-        live(seed, () -> cluster.onAnswer(answer -> sane(answer, random) ? answer : nonsense.of(answer)));
+        run(seed, () -> cluster.onResponse(response -> sane(response, random) ? response : nonsense.of(response)));
     }
 
     @ParameterizedTest
     @ValueSource(longs = {2, 3, 13})
-    void bytesThatAreNoMessageAreNoLessHarmless(long seed) {
+    void unparsableResponsesCauseOnlyDeclaredErrorsAndTheMemberRecovers(long seed) {
         Nonsense nonsense = new Nonsense(seed);
         Random random = new Random(seed);
-        live(seed, () -> cluster.groups().onBytes(bytes -> draw(random) == 0 ? bytes : nonsense.of(bytes)));
+        run(seed, () -> cluster.groups().onBytes(bytes -> draw(random) == 0 ? bytes : nonsense.of(bytes)));
     }
 
-    private static boolean sane(Message answer, Random random) {
-        return !ABOUT_GROUPS.contains(answer.getClass()) || draw(random) == 0;
+    private static boolean sane(Message response, Random random) {
+        return !ABOUT_GROUPS.contains(response.getClass()) || draw(random) == 0;
     }
 
     private static int draw(Random random) {
         return random.nextInt(3);
     }
 
-    private void live(long seed, Runnable goMad) {
-        try (RaftlogClient client = RaftlogClient.connect(cluster.config().withRequestTimeout(REQUEST_TIMEOUT))) {
+    private void run(long seed, Runnable corruptResponses) {
+        try (RaftlogClient client = cluster.connect()) {
             send(client, 0);
             Consumer<String, String> consumer = member(client);
-            goMad.run();
-            long begun = System.nanoTime();
+            corruptResponses.run();
+            long pollNanos = 0;
+            long heartbeatsInPolls = 0;
             Random random = new Random(seed);
             for (int call = 0; call < CALLS; call++) {
                 int chosen = random.nextInt(8);
                 String what = "call " + call + " of kind " + chosen + " with seed " + seed;
-                declared(what, () -> call(consumer, chosen));
+                switch (chosen) {
+                    case 0 -> declaredWithoutWaiting(what, consumer::commitSync);
+                    case 1 -> declaredWithoutWaiting(what, () -> consumer.commitSync(Map.of(FIRST, 0L)));
+                    case 2 -> declaredWithoutWaiting(what, () -> consumer.committed(List.of(FIRST)));
+                    default -> {
+                        // Polls run in real time, because a busy loop would not show against an accelerated clock.
+                        pollNanos -= System.nanoTime();
+                        heartbeatsInPolls -= cluster.groups().heartbeats();
+                        declared(what, () -> consumer.poll(Duration.ofMillis(50)));
+                        heartbeatsInPolls += cluster.groups().heartbeats();
+                        pollNanos += System.nanoTime();
+                    }
+                }
                 if (chosen == 7) {
-                    declared(what, () -> member(client).close());
+                    declaredWithoutWaiting(what, () -> member(client).close());
                 }
             }
-            assertNoSpin(begun);
+            assertThat(heartbeatsInPolls)
+                    .isLessThan(MAX_HEARTBEATS_PER_SECOND
+                            * (Duration.ofNanos(pollNanos).toMillis() + 1000)
+                            / 1000);
 
-            cluster.onAnswer(answer -> answer);
+            cluster.onResponse(response -> response);
             cluster.groups().onBytes(bytes -> bytes);
             // As when sessions end: members whose leave request was lost expire, and invented offsets are gone.
             coordinator.expireAll();
             send(client, 1);
-            readsAll(consumer);
+            // The member may have been given a heartbeat interval of a minute.
+            cluster.clock().runAccelerated(() -> readsAll(consumer));
             consumer.close();
             assertThat(coordinator.members()).isEmpty();
         }
     }
 
-    private static void call(Consumer<String, String> consumer, int chosen) {
-        switch (chosen) {
-            case 0 -> consumer.commitSync();
-            case 1 -> consumer.commitSync(Map.of(FIRST, 0L));
-            case 2 -> consumer.committed(List.of(FIRST));
-            default -> consumer.poll(Duration.ofMillis(100));
-        }
-    }
-
-    private void assertNoSpin(long begunNanos) {
-        long millis = Duration.ofNanos(System.nanoTime() - begunNanos).toMillis();
-        assertThat(cluster.groups().heartbeats()).isLessThan(MOST_BEATS_PER_SECOND * (millis + 1000) / 1000);
-    }
-
     private void readsAll(Consumer<String, String> consumer) {
-        await().atMost(SOON).until(() -> {
+        await().until(() -> {
             consumer.poll(SHORT);
             return consumer.assignment().size() == PARTITIONS
                     && coordinator
@@ -183,9 +173,13 @@ class HostileCoordinatorTest {
                 .build();
     }
 
-    private static void declared(String what, Call made) {
+    private void declaredWithoutWaiting(String what, Call call) {
+        cluster.clock().runAccelerated(() -> declared(what, call));
+    }
+
+    private static void declared(String what, Call call) {
         try {
-            made.make();
+            call.make();
         } catch (RaftlogException expected) {
             assertThat(expected.getMessage()).isNotEmpty();
         } catch (Exception e) {

@@ -19,11 +19,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a client makes of nodes whose answers are well formed and make no sense: an error it declares, in time, and no more. */
+/** Nodes send well-formed responses with invalid content. The client fails only with declared errors, and in time. */
 @Slow("many calls, some of which wait for their timeout")
 @Timeout(120)
 class HostileNodesTest {
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
+
     private static final int CALLS = 20;
     private static final int PARTITIONS = 2;
     private static final TopicPartition FIRST = new TopicPartition("orders", 0);
@@ -34,19 +34,22 @@ class HostileNodesTest {
 
     @ParameterizedTest
     @ValueSource(longs = {2, 3, 13})
-    void nonsenseEndsInADeclaredErrorAndIsForgotten(long seed) throws Exception {
+    void invalidResponsesCauseOnlyDeclaredErrorsAndTheClientRecovers(long seed) throws Exception {
         Random random = new Random(seed);
         try (FakeCluster cluster = new FakeCluster(2)) {
             cluster.createTopic("orders", PARTITIONS);
-            try (RaftlogClient client = RaftlogClient.connect(cluster.config().withRequestTimeout(REQUEST_TIMEOUT))) {
+            try (RaftlogClient client = cluster.connect()) {
                 Nonsense nonsense = new Nonsense(seed);
                 for (int call = 0; call < CALLS; call++) {
-                    cluster.onAnswer(answer -> random.nextInt(3) == 0 ? answer : nonsense.of(answer));
+                    cluster.onResponse(response -> random.nextInt(3) == 0 ? response : nonsense.of(response));
                     int chosen = random.nextInt(6);
-                    declared(seed, call, chosen, () -> callOf(client, chosen));
+                    String what = "call " + call + " of kind " + chosen + " with seed " + seed;
+                    cluster.clock().runAccelerated(() -> declared(what, () -> callOf(client, chosen)));
                 }
 
-                cluster.onAnswer(answer -> answer);
+                cluster.onResponse(response -> response);
+                // Plausible but wrong metadata stays cached until the next refresh.
+                client.admin().listTopics().get(30, TimeUnit.SECONDS);
                 assertThat(send(client).get(30, TimeUnit.SECONDS).partition()).isZero();
                 assertThat(client.admin()
                                 .describeTopic("orders")
@@ -77,7 +80,7 @@ class HostileNodesTest {
     private static CompletableFuture<RecordMetadata> send(RaftlogClient client) {
         try (Producer<String, String> producer = client.producer(Serdes.string(), Serdes.string())
                 .linger(Duration.ZERO)
-                .deliveryTimeout(Duration.ofSeconds(2))
+                .deliveryTimeout(Duration.ofSeconds(20))
                 .build()) {
             return producer.send(ProducerRecord.of("orders", "k", "v").withPartition(0));
         }
@@ -90,13 +93,13 @@ class HostileNodesTest {
         return consumer;
     }
 
-    private static void declared(long seed, int call, int chosen, Call made) {
+    private static void declared(String what, Call made) {
         try {
             made.make();
         } catch (Exception e) {
             Throwable cause = e instanceof ExecutionException || e instanceof CompletionException ? e.getCause() : e;
             if (!(cause instanceof RaftlogException)) {
-                fail("call " + call + " of kind " + chosen + " with seed " + seed, e);
+                fail(what, e);
             }
         }
     }

@@ -1,8 +1,8 @@
 package io.raftlog.client;
 
+import static io.raftlog.client.fake.Conditions.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Message;
 import io.raftlog.client.error.OutcomeUnknownException;
@@ -32,16 +32,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The coordinator gives a group member one invalid answer of each kind. */
+/** The coordinator gives a group member one invalid response of each kind. */
 @Timeout(60)
 class MisledMemberTest {
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
-    private static final Duration SOON = Duration.ofSeconds(20);
+
     private static final Duration SHORT = Duration.ofMillis(20);
     private static final TopicPartition FIRST = new TopicPartition("orders", 0);
 
@@ -50,21 +48,13 @@ class MisledMemberTest {
     private final ModelCoordinator coordinator = new ModelCoordinator(partitions::get);
     private RaftlogClient client;
 
-    /** The first call of a process may take longer than these tests let any. */
-    @BeforeAll
-    static void connectOnce() {
-        try (FakeCluster any = new FakeCluster(1)) {
-            RaftlogClient.connect(any.config()).close();
-        }
-    }
-
     @BeforeEach
     void connect() {
         cluster.createTopic("orders", 1);
         cluster.createTopic("others", 1);
         partitions.set(Map.of(id("orders"), "orders"));
         cluster.groups().coordinatedBy(coordinator);
-        client = RaftlogClient.connect(cluster.config().withRequestTimeout(REQUEST_TIMEOUT));
+        client = cluster.connect();
     }
 
     @AfterEach
@@ -94,60 +84,60 @@ class MisledMemberTest {
 
     private static ConsumerRecord<String, String> first(Consumer<String, String> consumer) {
         List<ConsumerRecord<String, String>> read = new ArrayList<>();
-        await().atMost(SOON).until(() -> {
+        await().until(() -> {
             consumer.poll(SHORT).forEach(read::add);
             return !read.isEmpty();
         });
         return read.get(0);
     }
 
-    /** Changes all answers of one type. */
+    /** Changes all responses of one type. */
     private <A extends Message> void misleadWith(Class<A> kind, UnaryOperator<A> change) {
-        cluster.onAnswer(answer -> kind.isInstance(answer) ? change.apply(kind.cast(answer)) : answer);
+        cluster.onResponse(response -> kind.isInstance(response) ? change.apply(kind.cast(response)) : response);
     }
 
-    /** Changes the answers to successful heartbeats, and reports no news. */
+    /** Changes the responses to successful heartbeats, and makes long polls report no change. */
     private void misleadWithHeartbeats(UnaryOperator<GroupHeartbeatResponse.Builder> change) {
-        cluster.onAnswer(answer -> {
-            if (answer instanceof AwaitGroupNewsResponse news) {
-                return news.toBuilder().setNews(false).build();
+        cluster.onResponse(response -> {
+            if (response instanceof AwaitGroupNewsResponse poll) {
+                return poll.toBuilder().setNews(false).build();
             }
-            return answer instanceof GroupHeartbeatResponse beat && !beat.hasError()
-                    ? change.apply(beat.toBuilder()).build()
-                    : answer;
+            return response instanceof GroupHeartbeatResponse heartbeat && !heartbeat.hasError()
+                    ? change.apply(heartbeat.toBuilder()).build()
+                    : response;
         });
     }
 
     @Test
-    void anEpochThatIsAGoodbyeDoesNotMakeItLeave() {
-        assertTakesPartAfter(answer -> answer.setMemberEpoch(-1));
+    void theLeaveEpochInAResponseDoesNotMakeTheMemberLeave() {
+        assertRejoinsAfter(response -> response.setMemberEpoch(-1));
     }
 
     @Test
     void anInvalidEpochForAJoiningMemberIsNotSentBack() {
-        assertTakesPartAfter(answer -> answer.setMemberEpoch(0));
+        assertRejoinsAfter(response -> response.setMemberEpoch(0));
     }
 
     @Test
-    void anIntervalOfWeeksDoesNotMakeItSilent() {
-        assertTakesPartAfter(answer -> answer.setHeartbeatIntervalMs(Integer.MAX_VALUE));
+    void anIntervalOfWeeksDoesNotStopHeartbeats() {
+        assertRejoinsAfter(response -> response.setHeartbeatIntervalMs(Integer.MAX_VALUE));
     }
 
-    /** Once the coordinator is sane, and has forgotten the member. */
-    private void assertTakesPartAfter(UnaryOperator<GroupHeartbeatResponse.Builder> change) {
+    /** The member must rejoin once the responses are valid again and its session has expired. */
+    private void assertRejoinsAfter(UnaryOperator<GroupHeartbeatResponse.Builder> change) {
         send("orders", "v");
         misleadWithHeartbeats(change);
         try (Consumer<String, String> consumer = member().build()) {
-            await().atMost(SOON).until(() -> {
+            await().until(() -> {
                 consumer.poll(SHORT);
                 return cluster.groups().heartbeats() >= 5
                         || !consumer.assignment().isEmpty();
             });
             coordinator.expireAll();
 
-            cluster.onAnswer(answer -> answer);
+            cluster.onResponse(response -> response);
 
-            await().atMost(SOON).until(() -> {
+            await().until(() -> {
                 consumer.poll(SHORT);
                 return coordinator.members().size() == 1
                         && consumer.assignment().size() == 1
@@ -159,11 +149,11 @@ class MisledMemberTest {
 
     @Slow("counts calls for seconds")
     @Test
-    void anIntervalOfNothingIsNoBusyLoop() {
-        misleadWithHeartbeats(answer -> answer.setHeartbeatIntervalMs(0));
+    void anIntervalOfZeroCausesNoBusyLoop() {
+        misleadWithHeartbeats(response -> response.setHeartbeatIntervalMs(0));
         long begun = System.nanoTime();
         try (Consumer<String, String> consumer = member().build()) {
-            await().atMost(SOON).until(() -> {
+            await().until(() -> {
                 consumer.poll(SHORT);
                 return cluster.groups().heartbeats() >= 30;
             });
@@ -173,18 +163,19 @@ class MisledMemberTest {
     }
 
     @Test
-    void aCommitWithoutAnAnswerDoesNotCountAsDone() {
+    void aPartitionMissingFromACommitResponseHasAnUnknownOutcome() {
         send("orders", "v");
         try (Consumer<String, String> consumer = member().build()) {
             first(consumer);
             misleadWith(
                     CommitOffsetsResponse.class,
-                    answer -> answer.toBuilder().clearPartitions().build());
+                    response -> response.toBuilder().clearPartitions().build());
 
-            OutcomeUnknownException unknown = catchThrowableOfType(OutcomeUnknownException.class, consumer::commitSync);
+            OutcomeUnknownException unknown = cluster.clock()
+                    .accelerated(() -> catchThrowableOfType(OutcomeUnknownException.class, consumer::commitSync));
 
-            assertThat(unknown.getMessage()).contains("asked for 1 partitions, got an answer for 0");
-            cluster.onAnswer(answer -> answer);
+            assertThat(unknown.getMessage()).contains("requested 1 partitions, got a response for 0");
+            cluster.onResponse(response -> response);
             consumer.commitSync();
         }
         assertThat(coordinator.committed(id("orders"))).contains(1L);
@@ -196,8 +187,8 @@ class MisledMemberTest {
         try (Consumer<String, String> consumer = member().build()) {
             first(consumer);
             AtomicInteger commits = new AtomicInteger();
-            misleadWith(CommitOffsetsResponse.class, answer -> {
-                CommitOffsetsResponse.Builder changed = answer.toBuilder();
+            misleadWith(CommitOffsetsResponse.class, response -> {
+                CommitOffsetsResponse.Builder changed = response.toBuilder();
                 int attempt = commits.incrementAndGet();
                 if (attempt == 1) {
                     return changed.clearPartitions().build();
@@ -215,44 +206,45 @@ class MisledMemberTest {
     }
 
     @Test
-    void aCommitThatIsPutOffAgainAndAgainEnds() {
+    void retriesOfACommitEndAtTheRequestTimeout() {
         send("orders", "v");
         try (Consumer<String, String> consumer = member().build()) {
             first(consumer);
             AtomicInteger commits = new AtomicInteger();
-            misleadWith(CommitOffsetsResponse.class, answer -> {
+            misleadWith(CommitOffsetsResponse.class, response -> {
                 commits.incrementAndGet();
-                CommitOffsetsResponse.Builder putOff = answer.toBuilder();
-                putOff.getPartitionsBuilderList()
+                cluster.clock().advance(Duration.ofSeconds(2));
+                CommitOffsetsResponse.Builder busy = response.toBuilder();
+                busy.getPartitionsBuilderList()
                         .forEach(each -> each.setError(Error.newBuilder().setCode(ErrorCode.BUSY.id())));
-                return putOff.build();
+                return busy.build();
             });
 
-            RefusedException busy = catchThrowableOfType(RefusedException.class, consumer::commitSync);
+            RefusedException refused = catchThrowableOfType(RefusedException.class, consumer::commitSync);
 
-            assertThat(busy.code()).isEqualTo(ErrorCode.BUSY);
+            assertThat(refused.code()).isEqualTo(ErrorCode.BUSY);
             assertThat(commits).hasValueLessThan(30);
         }
     }
 
     @Test
-    void aPartitionOfWhichNothingIsSaidIsNotBegunAtTheEnd() {
+    void aPartitionMissingFromAnOffsetResponseIsNotStartedAtTheEnd() {
         send("orders", "v");
-        AtomicInteger asked = new AtomicInteger();
-        misleadWith(FetchOffsetsResponse.class, answer -> {
-            asked.incrementAndGet();
-            return answer.toBuilder().clearPartitions().build();
+        AtomicInteger requests = new AtomicInteger();
+        misleadWith(FetchOffsetsResponse.class, response -> {
+            requests.incrementAndGet();
+            return response.toBuilder().clearPartitions().build();
         });
         coordinator.commit(id("orders"), 0);
         try (Consumer<String, String> consumer =
                 member().startFrom(StartFrom.end()).build()) {
-            await().atMost(SOON).until(() -> {
+            await().until(() -> {
                 consumer.poll(SHORT);
-                return asked.get() >= 3 || !consumer.assignment().isEmpty();
+                return requests.get() >= 3 || !consumer.assignment().isEmpty();
             });
             assertThat(consumer.assignment()).isEmpty();
 
-            cluster.onAnswer(answer -> answer);
+            cluster.onResponse(response -> response);
 
             assertThat(first(consumer).offset()).isZero();
         }
@@ -263,16 +255,16 @@ class MisledMemberTest {
         send("orders", "right");
         send("others", "wrong");
         partitions.set(Map.of(id("orders"), "others"));
-        AtomicInteger asked = new AtomicInteger();
-        misleadWith(FetchOffsetsResponse.class, answer -> {
-            asked.incrementAndGet();
-            return answer;
+        AtomicInteger requests = new AtomicInteger();
+        misleadWith(FetchOffsetsResponse.class, response -> {
+            requests.incrementAndGet();
+            return response;
         });
         List<ConsumerRecord<String, String>> read = new ArrayList<>();
         try (Consumer<String, String> consumer = member().build()) {
-            await().atMost(SOON).until(() -> {
+            await().until(() -> {
                 consumer.poll(SHORT).forEach(read::add);
-                return asked.get() >= 3 || !read.isEmpty();
+                return requests.get() >= 3 || !read.isEmpty();
             });
             assertThat(read).isEmpty();
 
@@ -284,8 +276,8 @@ class MisledMemberTest {
     }
 
     @Test
-    void unknownTopicsAreNotAskedAboutForEver() {
-        Set<String> askedAbout = ConcurrentHashMap.newKeySet();
+    void unknownTopicsAreNotRefreshed() {
+        Set<String> requestedTopics = ConcurrentHashMap.newKeySet();
         try (Consumer<String, String> consumer =
                         client.consumer(Serdes.string(), Serdes.string()).build();
                 Consumer<String, String> other = client.consumer(Serdes.string(), Serdes.string())
@@ -299,18 +291,18 @@ class MisledMemberTest {
                                 .map(RaftlogException::code))
                         .contains(ErrorCode.UNKNOWN_TOPIC);
             }
-            misleadWith(GetMetadataResponse.class, answer -> {
-                answer.getTopicsList().stream().map(TopicInfo::getName).forEach(askedAbout::add);
-                return answer;
+            misleadWith(GetMetadataResponse.class, response -> {
+                response.getTopicsList().stream().map(TopicInfo::getName).forEach(requestedTopics::add);
+                return response;
             });
 
             cluster.partition("orders", 0).elect(2);
 
-            await().atMost(SOON).until(() -> {
+            await().until(() -> {
                 consumer.poll(SHORT);
-                return askedAbout.contains("orders");
+                return requestedTopics.contains("orders");
             });
-            assertThat(askedAbout).containsExactly("orders");
+            assertThat(requestedTopics).containsExactly("orders");
         }
     }
 }

@@ -1,24 +1,21 @@
 package io.raftlog.client;
 
+import static io.raftlog.client.fake.Conditions.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.admin.TopicChange;
 import io.raftlog.client.fake.FakeCluster;
 import io.raftlog.client.routing.ClusterMetadata;
 import io.raftlog.client.routing.ClusterRouter;
-import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.v1.GetMetadataResponse;
-import io.raftlog.tier.Slow;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Nodes tell of the cluster from their own copies, and one's may stand still. */
+/** Nodes serve metadata from their own copies, which may be stale. */
 @Timeout(60)
 class OldMetadataTest {
     private final FakeCluster cluster = new FakeCluster(3);
@@ -33,15 +30,15 @@ class OldMetadataTest {
     }
 
     @Test
-    void whatIsKnownIsNotUndoneByANodeThatKnowsLess() {
-        cluster.standStill(3);
+    void staleMetadataDoesNotReplaceNewerMetadata() {
+        cluster.freezeMetadata(3);
         cluster.addPartition("orders");
-        try (ClusterRouter router = connect(1, 2)) {
+        try (ClusterRouter router = cluster.router(1, 2)) {
             ClusterMetadata metadata = router.metadata();
             assertThat(metadata.topic("orders").join().partitionCount()).isEqualTo(4);
 
             for (int i = 0; i < 6; i++) {
-                // After each, another node is asked first.
+                // Each of these calls rotates the node that is tried first.
                 router.initProducer().join();
                 assertThat(metadata.all().join().topic("orders").orElseThrow().partitionCount())
                         .isEqualTo(4);
@@ -53,26 +50,26 @@ class OldMetadataTest {
     }
 
     @Test
-    @Slow("waits until the client asks again by itself")
-    void aNodeThatStandsStillIsFoundOut() {
-        try (ClusterRouter router = connect(1, 2, 3)) {
+    void thePeriodicRefreshGetsPastNodesWithStaleMetadata() {
+        try (ClusterRouter router = cluster.router(1, 2, 3)) {
             ClusterMetadata metadata = router.metadata();
             assertThat(metadata.topic("orders").join().partitionCount()).isEqualTo(3);
-            cluster.standStill(1);
-            cluster.standStill(2);
+            cluster.freezeMetadata(1);
+            cluster.freezeMetadata(2);
 
             cluster.addPartition("orders");
 
-            await().atMost(Duration.ofSeconds(50))
-                    .until(() -> metadata.view().topic("orders").orElseThrow().partitionCount() == 4);
+            cluster.clock()
+                    .runAccelerated(() -> await().until(() ->
+                            metadata.view().topic("orders").orElseThrow().partitionCount() == 4));
         }
     }
 
     @Test
     void ifNoNodeHasNewerMetadataTheOldOneIsUsed() {
-        cluster.standStill(3);
+        cluster.freezeMetadata(3);
         cluster.addPartition("orders");
-        try (ClusterRouter router = connect(1, 2)) {
+        try (ClusterRouter router = cluster.router(1, 2)) {
             cluster.node(1).kill();
             cluster.node(2).kill();
 
@@ -87,17 +84,17 @@ class OldMetadataTest {
     }
 
     @Test
-    void whatWasChangedHereIsNotUndoneByAnAnswerFromBefore() {
+    void aLateResponseDoesNotUndoTheClientsOwnChange() {
         CompletableFuture<Void> held = new CompletableFuture<>();
         CompletableFuture<Void> altered = new CompletableFuture<>();
         try (FakeCluster alone = new FakeCluster(1);
                 RaftlogClient client = RaftlogClient.connect(alone.config())) {
             alone.createTopic("growing", 1);
-            alone.onAnswer(answer -> {
-                if (answer instanceof GetMetadataResponse && held.complete(null)) {
+            alone.onResponse(response -> {
+                if (response instanceof GetMetadataResponse && held.complete(null)) {
                     altered.join();
                 }
-                return answer;
+                return response;
             });
             CompletableFuture<List<Topic>> fromBefore = client.admin().listTopics();
             held.join();
@@ -116,11 +113,5 @@ class OldMetadataTest {
                 assertThat(sent.partition()).isEqualTo(3);
             }
         }
-    }
-
-    private ClusterRouter connect(Integer... nodes) {
-        List<NodeAddress> addresses =
-                List.of(nodes).stream().map(id -> cluster.node(id).address()).toList();
-        return ClusterRouter.connect(addresses, "test", Duration.ofSeconds(10), null);
     }
 }

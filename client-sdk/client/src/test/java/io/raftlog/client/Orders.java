@@ -3,6 +3,7 @@ package io.raftlog.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.client.error.RaftlogException;
+import io.raftlog.client.fake.Conditions;
 import io.raftlog.client.fake.FakeCluster;
 import io.raftlog.client.fake.FakePartition;
 import io.raftlog.record.CompressionCodec;
@@ -20,7 +21,7 @@ import java.util.stream.LongStream;
 
 /** A topic {@code orders} of three partitions on a fake cluster of three nodes, and a client of it. */
 final class Orders implements AutoCloseable {
-    private static final Duration SOON = Duration.ofSeconds(5);
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
 
     private final FakeCluster cluster = new FakeCluster(3);
     private final RaftlogClient client;
@@ -28,7 +29,7 @@ final class Orders implements AutoCloseable {
 
     Orders() {
         cluster.createTopic("orders", 3);
-        client = RaftlogClient.connect(cluster.config());
+        client = cluster.connect();
     }
 
     FakeCluster cluster() {
@@ -77,7 +78,7 @@ final class Orders implements AutoCloseable {
         throw new AssertionError("succeeded");
     }
 
-    /** What a partition holds. */
+    /** The values in a partition. */
     List<String> values(int partition) {
         return partition(partition).records().stream().map(Orders::text).toList();
     }
@@ -86,7 +87,7 @@ final class Orders implements AutoCloseable {
         return StandardCharsets.UTF_8.decode(record.value()).toString();
     }
 
-    /** Puts the numbers from one up to another, which is not among them, into a partition without asking a producer. */
+    /** Appends the numbers from {@code first}, inclusive, to {@code end}, exclusive, directly to a partition. */
     void append(int partition, int first, int end, int perBatch) {
         long producerId = nextProducerId++;
         for (int i = first; i < end; i += perBatch) {
@@ -102,12 +103,12 @@ final class Orders implements AutoCloseable {
         return ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Polls until so many records have come. */
+    /** Polls until at least {@code count} records have arrived. */
     static <K, V> List<ConsumerRecord<K, V>> read(Consumer<K, V> consumer, int count) {
         List<ConsumerRecord<K, V>> read = new ArrayList<>();
-        long deadline = System.nanoTime() + Duration.ofSeconds(20).toNanos();
+        long deadline = System.nanoTime() + Conditions.TIMEOUT.toNanos();
         while (read.size() < count) {
-            consumer.poll(SOON).forEach(read::add);
+            consumer.poll(POLL_TIMEOUT).forEach(read::add);
             assertThat(System.nanoTime())
                     .as("read %s of %s", read.size(), count)
                     .isLessThan(deadline);

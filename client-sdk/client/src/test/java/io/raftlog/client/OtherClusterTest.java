@@ -1,9 +1,9 @@
 package io.raftlog.client;
 
 import static io.raftlog.client.Orders.failure;
+import static io.raftlog.client.fake.Conditions.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.client.error.RefusedException;
@@ -17,11 +17,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Another cluster, with a topic of the same name, takes over the addresses of the one that a client is connected to. */
+/**
+ * Another cluster, with a topic of the same name, takes over the addresses of the one that a client is connected to.
+ */
 @Timeout(60)
 class OtherClusterTest {
-    private static final Duration DEADLINE = Duration.ofSeconds(40);
-    private static final Duration PATIENCE = Duration.ofSeconds(1);
+    private static final Duration DELIVERY_TIMEOUT = Duration.ofMinutes(2);
 
     private final Orders orders = new Orders();
     private final FakeCluster cluster = orders.cluster();
@@ -32,16 +33,23 @@ class OtherClusterTest {
     }
 
     @Test
-    void aProducerWritesNothingToItAndGoesOnOnceItsOwnIsBack() {
+    void aProducerWritesNothingToItAndResumesWithItsOwnCluster() {
         try (Producer<String, String> producer =
-                orders.producer().deliveryTimeout(PATIENCE).build()) {
+                orders.producer().deliveryTimeout(DELIVERY_TIMEOUT).build()) {
             producer.send("orders", "k", "mine").join();
             addressesGoTo("other");
 
-            // A call in flight at its deadline, or on the broken stream, may have arrived as far as the client knows.
-            RaftlogException refused = await().atMost(DEADLINE)
-                    .until(() -> failure(producer.send("orders", "k", "not for it")), RaftlogException::definite);
+            // A batch on a stream that ends has an unknown outcome. The next one needs a new producer id, and gets
+            // none.
+            var inFlight = producer.send("orders", "k", "foreign");
+            await().until(() -> cluster.foreignStreams().get() >= 4);
+            cluster.clock().advance(DELIVERY_TIMEOUT);
+            assertThat(failure(inFlight).definite()).isFalse();
+            var unsent = producer.send("orders", "k", "foreign");
+            cluster.clock().advance(DELIVERY_TIMEOUT);
+            RaftlogException refused = failure(unsent);
 
+            assertThat(refused.definite()).isTrue();
             assertThat(refused).hasMessageContaining("RL-2010").hasMessageContaining("it belongs to other");
             addressesGoTo("fake");
             assertThat(producer.send("orders", "k", "mine too").join().offset()).isEqualTo(1);
@@ -58,18 +66,19 @@ class OtherClusterTest {
             long fetches = cluster.fetches();
             orders.append(0, 1, 2, 1);
 
-            assertThat(consumer.poll(PATIENCE)).isEmpty();
+            assertThat(consumer.poll(Duration.ofMillis(500))).isEmpty();
 
             assertThat(cluster.fetches()).isEqualTo(fetches);
         }
     }
 
     @Test
-    void nothingOfItIsChanged() {
-        try (RaftlogClient client = RaftlogClient.connect(cluster.config().withRequestTimeout(PATIENCE))) {
+    void anAdminChangesNothingInIt() {
+        try (RaftlogClient client = cluster.connect()) {
             addressesGoTo("other");
 
-            RaftlogException refused = failure(client.admin().deleteTopic("orders"));
+            RaftlogException refused =
+                    cluster.clock().accelerated(() -> failure(client.admin().deleteTopic("orders")));
 
             assertThat(refused.code()).isEqualTo(ErrorCode.WRONG_CLUSTER);
             assertThat(refused.definite()).isTrue();
@@ -78,7 +87,7 @@ class OtherClusterTest {
     }
 
     @Test
-    void aClientThatIsToldItsClusterTakesNoOther() {
+    void aClientWithAClusterIdConnectsToNoOther() {
         assertThat(catchThrowableOfType(
                                 RefusedException.class,
                                 () -> RaftlogClient.connect(cluster.config().withClusterId("mine")))
@@ -87,7 +96,7 @@ class OtherClusterTest {
     }
 
     @Test
-    void theAddressOfOneNodeMayBeGoneToItWhileTheOthersServe() {
+    void aBootstrapServerOfAnotherClusterIsSkipped() {
         try (FakeCluster other = new FakeCluster(1)) {
             other.becomes("other");
             List<NodeAddress> known = Stream.of(other, cluster)

@@ -1,14 +1,14 @@
 package io.raftlog.client;
 
+import static io.raftlog.client.fake.Conditions.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.error.HandlerFailedException;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.client.fake.FakeCluster;
 import io.raftlog.client.fake.ModelCoordinator;
-import io.raftlog.client.internal.RoutedClient;
+import io.raftlog.client.fake.UnreliableCoordinator;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;
@@ -29,7 +29,6 @@ import org.junit.jupiter.api.Timeout;
 /** Output that is visible together with the offsets of the records that it was written for. */
 @Timeout(60)
 class ProcessTest {
-    private static final Duration SOON = Duration.ofSeconds(10);
     private static final ProcessOptions AT_ONCE =
             ProcessOptions.defaults().withRetryDelays().withCommitInterval(Duration.ofMillis(10));
 
@@ -45,7 +44,7 @@ class ProcessTest {
         cluster.createTopic("dead", 1);
         coordinator.endTransactionsWith(cluster::end);
         coordinator.existing(cluster::has);
-        client = RoutedClient.connect(cluster.config(), router -> coordinator);
+        client = cluster.connect(coordinator);
     }
 
     @AfterEach
@@ -75,12 +74,11 @@ class ProcessTest {
     }
 
     private void awaitCommitted(long offset) {
-        await().atMost(SOON)
-                .untilAsserted(
+        await().untilAsserted(
                         () -> assertThat(coordinator.committed(payments())).contains(offset));
     }
 
-    /** What readers see, after the end of every transaction. */
+    /** The committed records of a topic. */
     private List<String> read(String topic) {
         List<String> values = new ArrayList<>();
         try (Consumer<String, String> consumer =
@@ -113,7 +111,7 @@ class ProcessTest {
     }
 
     @Test
-    void whatAFailedAttemptHasWrittenIsDropped() {
+    void theOutputOfAFailedAttemptIsDropped() {
         pay("1", "2");
         try (Subscription running = ledger().process(
                         (payment, out) -> {
@@ -132,7 +130,7 @@ class ProcessTest {
     }
 
     @Test
-    void aDeadLetterIsWrittenInTheSameWay() {
+    void aDeadLetterIsPartOfTheTransaction() {
         pay("1", "bad", "2");
         try (Subscription running = ledger().process(
                         (payment, out) -> {
@@ -148,7 +146,7 @@ class ProcessTest {
     }
 
     @Test
-    void withoutATopicForDeadLettersItStopsAndKeepsWhatWasDone() {
+    void withoutADeadLetterTopicProcessingStopsAndEarlierOutputIsCommitted() {
         pay("1", "bad", "2");
         Subscription running = ledger().process(
                         (payment, out) -> {
@@ -163,7 +161,7 @@ class ProcessTest {
     }
 
     @Test
-    void outputThatCanNeverBeWrittenStopsItAndSaysWhy() {
+    void aFatalProduceErrorStopsTheSubscription() {
         cluster.partition("booked", 0).maxMessageBytes(100);
         cluster.partition("booked", 1).maxMessageBytes(100);
         pay("1");
@@ -179,7 +177,7 @@ class ProcessTest {
     }
 
     @Test
-    void outputForADeletedTopicStopsItAndNamesTheTopic() {
+    void outputForADeletedTopicStopsTheSubscriptionAndNamesTheTopic() {
         pay("1");
         Subscription running = ledger().process(
                         (payment, out) -> {
@@ -196,7 +194,7 @@ class ProcessTest {
     }
 
     @Test
-    void nothingIsSeenBeforeItsRecordIsCommittedAndNothingOfAMemberThatWasRemoved() throws Exception {
+    void uncommittedOutputAndThatOfAFencedMemberAreInvisible() throws Exception {
         pay("1", "2");
         CountDownLatch second = new CountDownLatch(1);
         CountDownLatch release = new CountDownLatch(1);
@@ -209,14 +207,14 @@ class ProcessTest {
                                     }
                                 },
                                 AT_ONCE);
-                // A failure below must not leave it waiting for the processor.
+                // If an assertion fails, close must not wait for the processor.
                 AutoCloseable released = release::countDown) {
             second.await();
             awaitCommitted(1);
             assertThat(read("booked")).containsExactly("1");
 
             coordinator.expireAll();
-            await().atMost(SOON).until(() -> running.assignment().isEmpty());
+            await().until(() -> running.assignment().isEmpty());
             release.countDown();
 
             awaitCommitted(2);
@@ -239,7 +237,7 @@ class ProcessTest {
             return call == 3 ? UnreliableCoordinator.LOST_REQUEST : Integer.MAX_VALUE;
         });
         client.close();
-        client = RoutedClient.connect(cluster.config(), router -> unreliable);
+        client = cluster.connect(unreliable);
 
         Subscription running = ledger().process(
                         (payment, out) -> {
@@ -258,7 +256,7 @@ class ProcessTest {
     }
 
     @Test
-    void anOutputTakesNothingOnceItsProcessorHasReturned() {
+    void anOutputRejectsRecordsAfterItsProcessorHasReturned() {
         pay("1");
         AtomicReference<Output<String, String>> kept = new AtomicReference<>();
         try (Subscription running = ledger().process((payment, out) -> kept.set(out), AT_ONCE)) {

@@ -4,14 +4,15 @@ import static io.raftlog.client.Orders.failure;
 import static io.raftlog.client.Orders.joinAll;
 import static io.raftlog.client.Orders.numbers;
 import static io.raftlog.client.Orders.send;
+import static io.raftlog.client.fake.Conditions.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.error.OutcomeUnknownException;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.client.fake.FakeCluster;
 import io.raftlog.client.fake.FakePartition;
+import io.raftlog.client.fake.MockClock;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.ProduceResponse;
 import java.time.Duration;
@@ -23,10 +24,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A producer whose answers get lost, whose leaders change, hang or forget, whose topic is another one by now. */
+/** A producer under faults: lost responses, leaders that change, hang or expire it, a recreated topic. */
 @Timeout(60)
 class ProducerFaultsTest {
-    private static final Duration DEADLINE = Duration.ofSeconds(60);
+
+    private static final Duration DELIVERY_TIMEOUT = Duration.ofMinutes(2);
 
     private final Orders orders = new Orders();
     private final FakeCluster cluster = orders.cluster();
@@ -37,13 +39,13 @@ class ProducerFaultsTest {
     }
 
     @Test
-    void anAnswerThatWasLostIsFoundOutByTheRetry() {
+    void aRetryAfterALostResponseIsDeduplicated() {
         AtomicInteger requests = new AtomicInteger();
         cluster.onProduce((node, partition, batch) -> {
-            ProduceResponse answer = partition.append(batch);
+            ProduceResponse response = partition.append(batch);
             return requests.incrementAndGet() == 1
-                    ? CompletableFuture.failedFuture(new IllegalStateException("answer lost"))
-                    : CompletableFuture.completedFuture(answer);
+                    ? CompletableFuture.failedFuture(new IllegalStateException("response lost"))
+                    : CompletableFuture.completedFuture(response);
         });
         try (Producer<String, String> producer = orders.producer().build()) {
             RecordMetadata metadata = producer.send("orders", "k", "v").join();
@@ -54,7 +56,7 @@ class ProducerFaultsTest {
     }
 
     @Test
-    void brokenStreamsCostNothing() {
+    void brokenStreamsLoseAndDuplicateNothing() {
         AtomicInteger requests = new AtomicInteger();
         cluster.onProduce((node, partition, batch) -> {
             int request = requests.incrementAndGet();
@@ -74,7 +76,7 @@ class ProducerFaultsTest {
     }
 
     @Test
-    void writingGoesOnWithTheNextLeader() {
+    void writingContinuesAtTheNewLeader() {
         FakePartition partition = orders.partition(0);
         List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
         try (Producer<String, String> producer =
@@ -91,15 +93,15 @@ class ProducerFaultsTest {
     }
 
     @Test
-    void whatNoConnectionEverTookWasCertainlyNotAppended() {
+    void aBatchForAnUnreachableLeaderFailsAsNotSent() {
         cluster.node(1).kill();
         ClientConfig withoutTheLeader = ClientConfig.of(
                 List.of(cluster.node(2).address(), cluster.node(3).address()));
-        try (RaftlogClient client = RaftlogClient.connect(withoutTheLeader);
+        try (RaftlogClient client = cluster.connect(withoutTheLeader);
                 Producer<String, String> producer = client.producer(Serdes.string(), Serdes.string())
-                        .deliveryTimeout(Duration.ofSeconds(1))
+                        .deliveryTimeout(DELIVERY_TIMEOUT)
                         .build()) {
-            RaftlogException failure = failure(send(producer, 0, 1).get(0));
+            RaftlogException failure = failure(sendAndExpireInBackoff(producer));
 
             assertThat(failure.code()).as(failure.toString()).isEqualTo(ErrorCode.NOT_SENT);
             assertThat(failure.definite()).isTrue();
@@ -146,15 +148,13 @@ class ProducerFaultsTest {
     }
 
     @Test
-    void whatNoNodeAcceptedInTimeWasNotSent() {
+    void aBatchThatEveryNodeRefusedFailsAsNotSent() {
         orders.partition(0).elect(0);
-        try (Producer<String, String> producer =
-                orders.producer().deliveryTimeout(Duration.ofSeconds(1)).build()) {
-            // One that is just being asked for again when its time is over may be taken yet, for all that is known.
-            CompletableFuture<RecordMetadata> sent = await().atMost(DEADLINE)
-                    .until(
-                            () -> send(producer, 0, 1).get(0),
-                            each -> failure(each).code() != ErrorCode.TIMED_OUT);
+        try (Producer<String, String> producer = orders.producer()
+                .linger(Duration.ZERO)
+                .deliveryTimeout(DELIVERY_TIMEOUT)
+                .build()) {
+            CompletableFuture<RecordMetadata> sent = sendAndExpireInBackoff(producer);
 
             assertThat(failure(sent)).isInstanceOf(RefusedException.class);
             assertThat(failure(sent).code()).isEqualTo(ErrorCode.NOT_SENT);
@@ -166,14 +166,16 @@ class ProducerFaultsTest {
     }
 
     @Test
-    void whatWasSentAndNeverAnsweredIsUnknownAndDoesNotBlockWhatFollows() {
+    void aBatchWithoutAResponseHasAnUnknownOutcomeAndBlocksNoLaterOne() {
         AtomicInteger requests = new AtomicInteger();
         cluster.onProduce((node, partition, batch) -> requests.incrementAndGet() == 1
                 ? new CompletableFuture<>()
                 : FakeCluster.append(node, partition, batch));
         try (Producer<String, String> producer =
-                orders.producer().deliveryTimeout(Duration.ofSeconds(1)).build()) {
+                orders.producer().deliveryTimeout(DELIVERY_TIMEOUT).build()) {
             CompletableFuture<RecordMetadata> sent = send(producer, 0, 1).get(0);
+            await().until(() -> requests.get() == 1);
+            cluster.clock().advance(DELIVERY_TIMEOUT);
 
             assertThat(failure(sent)).isInstanceOf(OutcomeUnknownException.class);
             assertThat(failure(sent).definite()).isFalse();
@@ -183,9 +185,8 @@ class ProducerFaultsTest {
     }
 
     @Test
-    void aTopicCreatedAgainTakesNewRecordsAndFailsThoseOfTheOldOne() {
-        try (Producer<String, String> producer =
-                orders.producer().deliveryTimeout(Duration.ofSeconds(5)).build()) {
+    void aRecreatedTopicAcceptsNewRecordsAndFailsThoseOfTheOldOne() {
+        try (Producer<String, String> producer = orders.producer().build()) {
             joinAll(send(producer, 0, 5));
             cluster.deleteTopic("orders");
             cluster.createTopic("orders", 3);
@@ -197,5 +198,20 @@ class ProducerFaultsTest {
             joinAll(send(producer, 6, 1));
         }
         assertThat(orders.values(0)).containsExactly("6");
+    }
+
+    /** A batch that expires in flight has an unknown outcome. So the clock is frozen until the producer backs off. */
+    private CompletableFuture<RecordMetadata> sendAndExpireInBackoff(Producer<String, String> producer) {
+        MockClock clock = cluster.clock();
+        clock.freeze();
+        try {
+            CompletableFuture<RecordMetadata> sent = send(producer, 0, 1).get(0);
+            // The first backoff is about 10 ms. The producer's only other timer is its sweep, after 25 ms.
+            await().until(() -> clock.hasTimerWithin("raftlog-producer", Duration.ofMillis(20)));
+            clock.advance(DELIVERY_TIMEOUT);
+            return sent;
+        } finally {
+            clock.resume();
+        }
     }
 }

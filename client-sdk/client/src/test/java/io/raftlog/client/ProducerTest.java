@@ -5,9 +5,9 @@ import static io.raftlog.client.Orders.joinAll;
 import static io.raftlog.client.Orders.numbers;
 import static io.raftlog.client.Orders.send;
 import static io.raftlog.client.Orders.text;
+import static io.raftlog.client.fake.Conditions.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.admin.TopicChange;
 import io.raftlog.client.error.RefusedException;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What becomes of records that are sent: where they go, what is refused, how much is taken. */
+/** Partitioning, batching, refusals and the buffer limit of a producer. */
 @Timeout(60)
 class ProducerTest {
     private final Orders orders = new Orders();
@@ -40,7 +40,7 @@ class ProducerTest {
     }
 
     @Test
-    void aRecordComesBackWithItsPlace() {
+    void anAcknowledgementHasThePartitionAndOffset() {
         try (Producer<String, String> producer = orders.producer().build()) {
             ProducerRecord<String, String> record = ProducerRecord.of("orders", "k", "v")
                     .withPartition(2)
@@ -76,7 +76,7 @@ class ProducerTest {
     }
 
     @Test
-    void withoutLingerARecordWaitsForNothing() {
+    void withoutLingerARecordIsSentImmediately() {
         try (Producer<String, String> producer =
                 orders.producer().linger(Duration.ZERO).build()) {
             for (int i = 0; i < 50; i++) {
@@ -86,13 +86,13 @@ class ProducerTest {
     }
 
     @Test
-    void withoutLingerRecordsGatherWhileThePipelineIsFull() {
+    void withoutLingerRecordsAreBatchedWhileThePipelineIsFull() {
         CountDownLatch open = new CountDownLatch(1);
         CompletableFuture<Void> gate = new CompletableFuture<>();
         cluster.onProduce((node, partition, batch) -> {
-            ProduceResponse answer = partition.append(batch);
+            ProduceResponse response = partition.append(batch);
             open.countDown();
-            return gate.thenApply(nothing -> answer);
+            return gate.thenApply(nothing -> response);
         });
         try (Producer<String, String> producer =
                 orders.producer().linger(Duration.ZERO).build()) {
@@ -146,7 +146,7 @@ class ProducerTest {
     }
 
     @Test
-    void aPartitionThatIsNotThereIsRefused() {
+    void anUnknownPartitionIsRefused() {
         try (Producer<String, String> producer = orders.producer().build()) {
             CompletableFuture<RecordMetadata> sent =
                     producer.send(ProducerRecord.of("orders", "k", "v").withPartition(3));
@@ -174,7 +174,7 @@ class ProducerTest {
     }
 
     @Test
-    void aRecordThatNoNodeTakesHarmsNoOther() {
+    void aRecordAboveTheAbsoluteLimitFailsAlone() {
         try (Producer<String, String> producer = orders.producer()
                 .compression(CompressionCodec.ZSTD)
                 .linger(Duration.ZERO)
@@ -194,7 +194,7 @@ class ProducerTest {
     }
 
     @Test
-    void batchesAreNoLargerThanTheTopicTakes() {
+    void batchesRespectMaxMessageBytes() {
         cluster.createTopic("small", 1).get(0).maxMessageBytes(1_000);
         try (Producer<String, String> producer = orders.producer().build()) {
             List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
@@ -207,7 +207,7 @@ class ProducerTest {
     }
 
     @Test
-    void batchesAreNoLargerThanTheTopicTakesByNow() {
+    void batchesRespectAChangedMaxMessageBytes() {
         try (Producer<String, String> producer =
                 orders.producer().linger(Duration.ofSeconds(1)).build()) {
             producer.send(ProducerRecord.of("orders", "k", "v").withPartition(0));
@@ -215,7 +215,9 @@ class ProducerTest {
             orders.partition(0).maxMessageBytes(1_000);
             changed("orders", 3);
 
-            joinAll(send(producer, 0, 500));
+            List<CompletableFuture<RecordMetadata>> sent = send(producer, 0, 500);
+            producer.flush();
+            joinAll(sent);
         }
     }
 
@@ -245,13 +247,14 @@ class ProducerTest {
     }
 
     @Test
-    void tryingToSendToATopicThatIsNotThereIsToldSoInTheEnd() {
+    void trySendEventuallyReportsAnUnknownTopic() {
         try (Producer<String, String> producer = orders.producer().build()) {
             ProducerRecord<String, String> record = ProducerRecord.of("order", "v");
-            CompletableFuture<RecordMetadata> told = await().until(() -> producer.trySend(record), Optional::isPresent)
+            CompletableFuture<RecordMetadata> result = await().until(
+                            () -> producer.trySend(record), Optional::isPresent)
                     .orElseThrow();
 
-            assertThat(failure(told).code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC);
+            assertThat(failure(result).code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC);
         }
     }
 
@@ -259,8 +262,8 @@ class ProducerTest {
     void aFullBufferRefusesAfterMaxBlockAndTrySendAtOnce() {
         CompletableFuture<Void> gate = new CompletableFuture<>();
         cluster.onProduce((node, partition, batch) -> {
-            ProduceResponse answer = partition.append(batch);
-            return gate.thenApply(nothing -> answer);
+            ProduceResponse response = partition.append(batch);
+            return gate.thenApply(nothing -> response);
         });
         try (Producer<String, String> producer = orders.producer()
                 .bufferBytes(10_000)
@@ -297,10 +300,17 @@ class ProducerTest {
 
     @Test
     void callbacksMaySendButNotWait() {
+        // Responses are held back, because a callback that is added to a completed future runs on the test's thread.
+        CompletableFuture<Void> gate = new CompletableFuture<>();
+        cluster.onProduce((node, partition, batch) -> {
+            ProduceResponse response = partition.append(batch);
+            return gate.thenApply(nothing -> response);
+        });
         try (Producer<String, String> producer = orders.producer().build()) {
             CompletableFuture<RecordMetadata> second =
                     producer.send("orders", "k", "1").thenCompose(first -> producer.send("orders", "k", "2"));
             CompletableFuture<Void> flushed = producer.send("orders", "k", "3").thenAccept(third -> producer.flush());
+            gate.complete(null);
 
             assertThat(second.join().offset()).isPositive();
             assertThatThrownBy(flushed::join).hasCauseInstanceOf(IllegalStateException.class);
@@ -308,7 +318,7 @@ class ProducerTest {
     }
 
     @Test
-    void nonsenseSettingsAreRefusedByName() {
+    void invalidSettingsAreRejectedByName() {
         assertThatThrownBy(() -> orders.producer().batchBytes(1)).hasMessageContaining("batchBytes 1");
         assertThatThrownBy(() -> orders.producer().linger(Duration.ofMillis(-1)))
                 .hasMessageContaining("linger");

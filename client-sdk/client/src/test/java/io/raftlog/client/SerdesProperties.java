@@ -17,7 +17,7 @@ import org.apache.kafka.common.serialization.UUIDSerializer;
 
 class SerdesProperties {
     @Property
-    void bytesAreThoseOfKafkasSerializersAndComeBack(
+    void numbersRoundTripAndMatchKafkasSerializers(
             @ForAll int int32, @ForAll long long64, @ForAll double double64, @ForAll long high, @ForAll long low) {
         same(Serdes.int32(), int32, new IntegerSerializer());
         same(Serdes.long64(), long64, new LongSerializer());
@@ -26,14 +26,14 @@ class SerdesProperties {
     }
 
     @Property
-    void textComesBackIfItIsText(@ForAll String text) {
+    void stringsRoundTripAndMatchKafkasSerializer(@ForAll String text) {
         String encodable = text.replaceAll("[\\ud800-\\udfff]", "?");
 
         same(Serdes.string(), encodable, new StringSerializer());
     }
 
     @Example
-    void bytesThatDoNotFitAreRefused() {
+    void invalidBytesAreRejected() {
         assertThatThrownBy(() -> Serdes.string().deserialize(new byte[] {(byte) 0xff}))
                 .hasMessageContaining("UTF-8");
         assertThatThrownBy(() -> Serdes.long64().deserialize(new byte[7])).hasMessageContaining("7 bytes");

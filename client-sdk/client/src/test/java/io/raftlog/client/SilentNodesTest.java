@@ -15,9 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Machines that have lost power: they neither accept nor refuse connections, and answer nothing on open ones. */
+/** Machines that have lost power: they neither accept nor refuse connections, and do not respond on open ones. */
 class SilentNodesTest {
-    /** Changes go to the nodes in turn, so that each node is next for one of them. */
+    /** Changes go to the nodes round-robin, so each node is the first choice for one of them. */
     private static final int CHANGES = 4;
 
     @Test
@@ -33,7 +33,7 @@ class SilentNodesTest {
     }
 
     @Test
-    void aChangeIsNotSentToANodeThatHasStoppedAnswering() {
+    void aChangeIsNotSentToAnUnresponsiveNode() {
         try (FakeCluster cluster = new FakeCluster(2);
                 RaftlogClient client = RaftlogClient.connect(cluster.config())) {
             change(client);
@@ -43,7 +43,7 @@ class SilentNodesTest {
         }
     }
 
-    /** With each change made once: a second creation of a topic would be refused. */
+    /** Creates topics. A change that was applied twice would be refused. */
     private static void change(RaftlogClient client) {
         for (int i = 0; i < CHANGES; i++) {
             String topic = "topic-" + client.admin().listTopics().join().size();
@@ -52,20 +52,20 @@ class SilentNodesTest {
         }
     }
 
-    /** A port whose queue of new connections is full: the system drops further ones without an answer. */
+    /** A port whose accept queue is full: the kernel silently drops further connections. */
     private static final class SilentPort implements AutoCloseable {
-        private static final int MOST = 10;
-        private static final Duration NO_ANSWER = Duration.ofMillis(300);
+        private static final int MAX_QUEUED = 10;
+        private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(300);
 
         private final ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         private final List<Socket> queued = new ArrayList<>();
 
         SilentPort() throws IOException {
-            while (queued.size() < MOST) {
+            while (queued.size() < MAX_QUEUED) {
                 var socket = new Socket();
                 queued.add(socket);
                 try {
-                    socket.connect(listener.getLocalSocketAddress(), (int) NO_ANSWER.toMillis());
+                    socket.connect(listener.getLocalSocketAddress(), (int) CONNECT_TIMEOUT.toMillis());
                 } catch (SocketTimeoutException silent) {
                     return;
                 }

@@ -55,13 +55,15 @@ public final class Analytics {
         var streams = count(cluster);
         serve(streams, port);
         streams.start();
-        // Also after Ctrl-C: it leaves its group, and the next run need not wait until it times out.
+        // On Ctrl-C the program leaves its group, so that the next run need not wait for the session timeout.
         Runtime.getRuntime()
                 .addShutdownHook(new Thread(() -> streams.close(CloseOptions.groupMembershipOperation(LEAVE_GROUP))));
         visit(cluster);
     }
 
-    /** The whole computation. The counts are in memory, and also in a topic, from which the next start restores them. */
+    /**
+     * The whole computation. The counts are in memory, and also in a topic, from which the next start restores them.
+     */
     private static KafkaStreams count(String cluster) {
         var builder = new StreamsBuilder();
         builder.<String, String>stream(VISITS) // visitor -> "/tea,DE"
@@ -80,19 +82,19 @@ public final class Analytics {
                         "dsl.store.suppliers.class", BuiltInDslStoreSuppliers.InMemoryDslStoreSuppliers.class)));
     }
 
-    /** Two answers: the page with the charts, and the counts of the last two minutes, which it asks for every second. */
+    /** Serves the page with the charts, and the counts of the last two minutes, which the page polls every second. */
     private static void serve(KafkaStreams streams, int port) throws IOException {
         var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
         server.createContext("/", request -> {
             try (var page = Analytics.class.getResourceAsStream("/analytics.html")) {
-                answer(request, 200, "text/html", page.readAllBytes());
+                respond(request, 200, "text/html", page.readAllBytes());
             }
         });
         server.createContext("/counts", request -> {
             try {
-                answer(request, 200, "text/csv", counts(streams).getBytes(UTF_8));
-            } catch (InvalidStateStoreException e) { // It is starting, and restores its counts.
-                answer(request, 503, "text/plain", e.toString().getBytes(UTF_8));
+                respond(request, 200, "text/csv", counts(streams).getBytes(UTF_8));
+            } catch (InvalidStateStoreException e) { // Kafka Streams is starting, and restores its counts.
+                respond(request, 503, "text/plain", e.toString().getBytes(UTF_8));
             }
         });
         server.start();
@@ -111,7 +113,7 @@ public final class Analytics {
         return lines.toString();
     }
 
-    private static void answer(HttpExchange request, int status, String type, byte[] body) throws IOException {
+    private static void respond(HttpExchange request, int status, String type, byte[] body) throws IOException {
         request.getResponseHeaders().set("Content-Type", type + "; charset=utf-8");
         request.sendResponseHeaders(status, body.length);
         try (var out = request.getResponseBody()) {

@@ -25,7 +25,7 @@ public final class Checkout {
     private static final String TOPIC = "checkouts";
     private static final String RESERVATIONS = "reservations";
 
-    /** What has happened, not what is to be done about it: that is for each service to decide. */
+    /** An event states what has happened. Each service decides what to do about it. */
     record Order(String id, String customer, int quantity, String item) {
         /** As text, {@code 3f9c2a1b,ann,2,tea}: {@code ./raftlog consume checkouts} shows it. */
         static final Serde<Order> SERDE = Serdes.string().map(Order::parse, Order::text);
@@ -49,7 +49,7 @@ public final class Checkout {
 
     public static void main(String[] args) throws Exception {
         var client = RaftlogClient.connect(args.length > 0 ? args[0] : "127.0.0.1:9401,127.0.0.1:9402");
-        // Also after Ctrl-C: the services leave their groups, and the next run need not wait until they time out.
+        // On Ctrl-C the services leave their groups, so that the next run need not wait for the session timeout.
         Runtime.getRuntime().addShutdownHook(new Thread(client::close));
 
         var topics = client.admin().listTopics().get().stream().map(Topic::name).toList();
@@ -68,26 +68,26 @@ public final class Checkout {
         var email = start("e-mail", this::thank);
         sell(shop);
 
-        say("", "e-mail goes down. The shop does not notice.");
+        print("", "e-mail goes down. The shop does not notice.");
         email.close();
         sell(shop);
 
-        say("", "e-mail is back, and continues where it was.");
+        print("", "e-mail is back, and continues where it was.");
         start("e-mail", this::thank);
         sell(shop);
 
-        say("", "A new service: loyalty. It begins with the first order ever.");
+        print("", "A new service: loyalty. It begins with the first order ever.");
         String loyalty = "loyalty-" + UUID.randomUUID(); // A name of its own in each run, so that it is new each time.
         start(loyalty, this::reward);
         sell(shop);
 
-        say("", "The shop is closed. The services finish their work.");
+        print("", "The shop is closed. The services finish their work.");
         for (String service : List.of("shipping", "inventory", "e-mail", loyalty)) {
             while (client.admin().groupLag(service).get().records().orElse(1) > 0) {
                 Thread.sleep(100);
             }
         }
-        say("", "Every service has seen every order. Ever reserved: " + reserved());
+        print("", "Every service has seen every order. Ever reserved: " + reserved());
     }
 
     private void sell(Producer<String, Order> shop) throws Exception {
@@ -97,7 +97,7 @@ public final class Checkout {
                     List.of("ann", "bob", "eve", "joe", "kim").get(random.nextInt(5)),
                     1 + random.nextInt(3),
                     List.of("tea", "scone", "mug").get(random.nextInt(3)));
-            say(
+            print(
                     "shop",
                     "order " + order.id() + ": " + order.customer() + " buys " + order.quantity() + " x "
                             + order.item());
@@ -108,7 +108,7 @@ public final class Checkout {
     }
 
     /**
-     * A service is a consumer group. The cluster remembers how far it is, and passes on an order only when the one
+     * A service is a consumer group. The cluster stores its offsets, and its handler gets an order only when the one
      * before is done. Start a service twice, and both share its work.
      */
     private Subscription start(String name, Consumer<Order> work) {
@@ -119,20 +119,20 @@ public final class Checkout {
     }
 
     private void ship(Order order) {
-        say("shipping", "order " + order.id() + ": a parcel for " + order.customer());
+        print("shipping", "order " + order.id() + ": a parcel for " + order.customer());
     }
 
     private void thank(Order order) {
-        say("e-mail", "order " + order.id() + ": thank you, " + order.customer() + "!");
+        print("e-mail", "order " + order.id() + ": thank you, " + order.customer() + "!");
     }
 
     private void reward(Order order) {
-        say("loyalty", "order " + order.id() + ": " + 10 * order.quantity() + " points for " + order.customer());
+        print("loyalty", "order " + order.id() + ": " + 10 * order.quantity() + " points for " + order.customer());
     }
 
     /**
-     * After a crash, a service sees its last orders again. That does no harm to a greeting, but would take items from the
-     * stock twice. So inventory writes what it takes with process: one reservation for each order, exactly once.
+     * After a crash, a service sees its last orders again. That does no harm to a greeting, but would take items from
+     * the stock twice. So inventory writes what it takes with process: one reservation for each order, exactly once.
      */
     private Subscription startInventory() {
         return client.consumer(Serdes.string(), Order.SERDE)
@@ -142,7 +142,7 @@ public final class Checkout {
                         (record, out) -> {
                             var order = record.value();
                             out.send(RESERVATIONS, order.item(), order);
-                            say("inventory", "order " + order.id() + ": " + order.quantity() + " x " + order.item());
+                            print("inventory", "order " + order.id() + ": " + order.quantity() + " x " + order.item());
                         },
                         ProcessOptions.defaults());
     }
@@ -162,7 +162,7 @@ public final class Checkout {
         return sum;
     }
 
-    private static void say(String who, String what) {
-        System.out.printf("%-10s %s%n", who, what);
+    private static void print(String service, String message) {
+        System.out.printf("%-10s %s%n", service, message);
     }
 }

@@ -16,8 +16,8 @@ import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Drivers and customers tell every second or so where they are. From the same events one view answers how close your
- * ride is, and another computes the price in each district. Some events come late, and some twice.
+ * Drivers and customers report their positions about once a second. From the same events one view answers how close
+ * your ride is, and another computes the price in each district. Some events come late, and some twice.
  */
 public final class Rides {
     private static final String DRIVERS = "driver-positions";
@@ -47,19 +47,19 @@ public final class Rides {
     }
 
     /** The last position of each driver or customer. */
-    static final class Whereabouts {
+    static final class LatestPositions {
         private final Map<String, Position> newest = new ConcurrentHashMap<>();
 
         /** A late position is older than the one we know, and a repeated one is not newer: neither changes anything. */
-        void add(String who, Position position) {
-            newest.merge(who, position, (known, next) -> next.atMs > known.atMs ? next : known);
+        void add(String id, Position position) {
+            newest.merge(id, position, (known, next) -> next.atMs > known.atMs ? next : known);
         }
 
-        Position of(String who) {
-            return newest.get(who);
+        Position of(String id) {
+            return newest.get(id);
         }
 
-        /** How many were in a district in the last 30 seconds. The window slides: ask a second later for the next one. */
+        /** How many were in a district in the last 30 seconds. The window slides with {@code nowMs}. */
         long in(String district, long nowMs) {
             return newest.values().stream()
                     .filter(position -> position.atMs > nowMs - WINDOW.toMillis())
@@ -100,21 +100,21 @@ public final class Rides {
                 : String.format("dora %-20s you  %.1f km   ", ".".repeat((int) (km * 3)), km);
     }
 
-    /** Where more customers ask than there are drivers, a ride costs more. */
-    private static String prices(Whereabouts drivers, Whereabouts requests) {
+    /** Where there are more ride requests than drivers, a ride costs more. */
+    private static String prices(LatestPositions drivers, LatestPositions requests) {
         var line = new StringBuilder();
         long now = System.currentTimeMillis();
         for (String district : List.of("northwest", "northeast", "southwest", "southeast")) {
-            double asked = requests.in(district, now);
-            double price = Math.max(1, asked / Math.max(1, drivers.in(district, now)));
+            double demand = requests.in(district, now);
+            double price = Math.max(1, demand / Math.max(1, drivers.in(district, now)));
             line.append(String.format("  %s x%.1f", district, price));
         }
         return line.toString();
     }
 
     /** Reads a topic without a group, so that each process with this view has all of it. */
-    private static Whereabouts follow(RaftlogClient client, String topic) {
-        var view = new Whereabouts();
+    private static LatestPositions follow(RaftlogClient client, String topic) {
+        var view = new LatestPositions();
         var consumer = client.consumer(Serdes.string(), Position.SERDE)
                 .startFrom(StartFrom.at(Instant.now().minus(WINDOW)))
                 .build();

@@ -25,8 +25,8 @@ import org.apache.kafka.streams.state.BuiltInDslStoreSuppliers;
 import org.apache.kafka.streams.state.QueryableStoreTypes;
 
 /**
- * People listen to songs. Kafka Streams joins each play with the catalogue, which says whose song it is, and counts. The
- * counts answer what the top songs of an artist are, and what a listener may like next.
+ * People listen to songs. Kafka Streams joins each play with the catalogue, which says whose song it is, and counts.
+ * The counts answer what the top songs of an artist are, and what a listener may like next.
  */
 public final class Songs {
     private static final String CATALOGUE = "catalogue";
@@ -52,7 +52,7 @@ public final class Songs {
         String cluster = args.length > 0 ? args[0] : "127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094";
         try (var admin = Admin.create(Map.of("bootstrap.servers", cluster))) {
             if (!admin.listTopics().names().get().contains(PLAYS)) {
-                // A compacted topic keeps the last record of each key for good. So it is a table: song -> artist.
+                // A compacted topic keeps the last record of each key forever. So it is a table: song -> artist.
                 var table = new NewTopic(CATALOGUE, Optional.of(1), Optional.empty())
                         .configs(Map.of("cleanup.policy", "compact"));
                 var stream = new NewTopic(PLAYS, Optional.of(3), Optional.empty());
@@ -68,7 +68,7 @@ public final class Songs {
 
         var streams = charts(cluster);
         streams.start();
-        // Also after Ctrl-C: it leaves its group, and the next run need not wait until it times out.
+        // On Ctrl-C the program leaves its group, so that the next run need not wait for the session timeout.
         Runtime.getRuntime()
                 .addShutdownHook(new Thread(() -> streams.close(CloseOptions.groupMembershipOperation(LEAVE_GROUP))));
         for (int second = 0; ; second++) {
@@ -144,7 +144,7 @@ public final class Songs {
         return counts;
     }
 
-    /** A second of listening. Everybody has favourites, and songs that they have never heard. */
+    /** A second of listening. Each listener has favourites, and never plays some songs. */
     private static void listen(KafkaProducer<String, String> producer) throws InterruptedException {
         var random = new Random();
         for (int i = 0; i < 20; i++) {

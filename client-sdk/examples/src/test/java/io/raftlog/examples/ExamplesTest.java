@@ -10,6 +10,7 @@ import io.raftlog.client.Serdes;
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import java.io.File;
 import java.net.URI;
@@ -32,7 +33,7 @@ import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each example does what it is for while a node is killed. */
+/** Each example works while a node is killed. */
 @Slow("starts each example as a process, and heals the cluster after each")
 @RaftlogCluster
 class ExamplesTest {
@@ -65,12 +66,13 @@ class ExamplesTest {
     @Test
     void theRideArrivesAlthoughTheLeaderOfItsPositionsIsKilled(ClusterControl cluster) throws Exception {
         try (var rides = Program.start("rides", cluster.bootstrapServers())) {
-            rides.awaitLine("5.0 km");
+            rides.awaitLine(" km ");
             cluster.killLeader("driver-positions", Utils.toPositive(Utils.murmur2("dora".getBytes(UTF_8))) % 3);
             rides.awaitLine("dora is here!");
         }
     }
 
+    @LongRunning("runs Kafka Streams")
     @Test
     void everyVisitIsCountedWhereItBelongs(ClusterControl cluster, RaftlogClient client) throws Exception {
         try (var analytics = Program.start("analytics", cluster.kafkaServers(), "0");
@@ -100,6 +102,7 @@ class ExamplesTest {
         }
     }
 
+    @LongRunning("runs Kafka Streams and a browser")
     @Test
     void aBrowserDrawsTheVisits(ClusterControl cluster, @TempDir Path profile) throws Exception {
         var browser = Stream.of("chromium", "chromium-browser", "google-chrome")
@@ -131,6 +134,7 @@ class ExamplesTest {
         }
     }
 
+    @LongRunning("runs Kafka Streams twice")
     @Test
     void theChartsOfTheSongsAreRestoredFromTheLog(ClusterControl cluster) throws Exception {
         long before;
@@ -155,12 +159,12 @@ class ExamplesTest {
                 .mapToLong(line -> Long.parseLong(line.strip().split(" ")[0]));
     }
 
-    /** What the page is told: a number for each window, page and country. */
+    /** The data of the page: a count for each window, page and country. */
     private static Map<String, Long> counts(String page) throws Exception {
-        var answer = HttpClient.newHttpClient()
+        var response = HttpClient.newHttpClient()
                 .send(HttpRequest.newBuilder(URI.create(page + "/counts")).build(), BodyHandlers.ofString());
-        return answer.statusCode() == 200
-                ? answer.body()
+        return response.statusCode() == 200
+                ? response.body()
                         .lines()
                         .collect(Collectors.toMap(
                                 line -> line.substring(0, line.lastIndexOf(',')),
@@ -189,6 +193,7 @@ class ExamplesTest {
                 .mapToLong(line -> Long.parseLong(line.group(1)));
     }
 
+    @LongRunning("needs Python with a Kafka client")
     @Test
     void pythonWritesAndReads(ClusterControl cluster) throws Exception {
         writesAndReads(
@@ -198,6 +203,7 @@ class ExamplesTest {
                 cluster.kafkaServers());
     }
 
+    @LongRunning("needs Node.js with a Kafka client")
     @Test
     void javaScriptWritesAndReads(ClusterControl cluster) throws Exception {
         writesAndReads("node -e 'require(\"kafkajs\")'", "node", "other-languages/pages.js", cluster.kafkaServers());

@@ -2,8 +2,8 @@ package io.raftlog.examples;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.examples.Rides.LatestPositions;
 import io.raftlog.examples.Rides.Position;
-import io.raftlog.examples.Rides.Whereabouts;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Random;
@@ -11,7 +11,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** What the views of the rides make of positions that come late or twice. */
+/** The views of the rides tolerate late and duplicate positions. */
 class RidesProperties {
     @Property
     void positionsInAnyOrderAndRepeatedLeaveTheNewest(
@@ -24,7 +24,7 @@ class RidesProperties {
         var newest = arriving.get(arriving.size() - 1);
         Collections.shuffle(arriving, random);
 
-        var drivers = new Whereabouts();
+        var drivers = new LatestPositions();
         arriving.forEach(position -> drivers.add("dora", position));
 
         assertThat(drivers.of("dora")).isEqualTo(newest);
@@ -32,8 +32,8 @@ class RidesProperties {
     }
 
     @Property
-    void whoWasSeenBeforeTheWindowDoesNotCount(@ForAll @IntRange(max = 60_000) int ageMs) {
-        var drivers = new Whereabouts();
+    void aPositionBeforeTheWindowDoesNotCount(@ForAll @IntRange(max = 60_000) int ageMs) {
+        var drivers = new LatestPositions();
         drivers.add("dora", new Position(1_000_000, 1, 1));
 
         assertThat(drivers.in("southwest", 1_000_000 + ageMs)).isEqualTo(ageMs < 30_000 ? 1 : 0);

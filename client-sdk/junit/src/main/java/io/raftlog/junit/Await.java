@@ -9,50 +9,51 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
-/** Waits for other processes by checking repeatedly. */
+/** Waits for other processes by polling. */
 final class Await {
-    private static final long LOOK_AGAIN_MS = 20;
+    private static final long POLL_INTERVAL_MS = 20;
     /** Twice the client's own timeout. */
-    private static final Duration ANSWER = Duration.ofMinutes(1);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofMinutes(1);
 
     private Await() {}
 
-    /** Repeats the check until it returns something; empty after the timeout. */
-    static <T> Optional<T> found(Duration patience, Supplier<Optional<T>> look) {
-        long deadline = System.nanoTime() + patience.toNanos();
-        Optional<T> found = look.get();
+    /** Polls until the check returns a value; empty after the timeout. */
+    static <T> Optional<T> untilPresent(Duration timeout, Supplier<Optional<T>> check) {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        Optional<T> found = check.get();
         while (found.isEmpty() && System.nanoTime() - deadline < 0) {
             pause();
-            found = look.get();
+            found = check.get();
         }
         return found;
     }
 
-    /** Repeats the check until nothing is missing; after the timeout, returns what is. */
-    static Optional<String> nothingMissing(Duration patience, Supplier<Optional<String>> look) {
-        long deadline = System.nanoTime() + patience.toNanos();
-        Optional<String> missing = look.get();
+    /** Polls until the check reports no problem; after the timeout, returns the last one. */
+    static Optional<String> untilEmpty(Duration timeout, Supplier<Optional<String>> check) {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        Optional<String> missing = check.get();
         while (missing.isPresent() && System.nanoTime() - deadline < 0) {
             pause();
-            missing = look.get();
+            missing = check.get();
         }
         return missing;
     }
 
     /**
-     * Waits for the cluster's answer; throws the client's exception. The client has a timeout of its own, which is
+     * Waits for the cluster's response; throws the client's exception. The client has a timeout of its own, which is
      * shorter.
      */
-    static <T> T answer(CompletableFuture<T> question) {
+    static <T> T get(CompletableFuture<T> future) {
         try {
-            return question.get(ANSWER.toMillis(), TimeUnit.MILLISECONDS);
+            return future.get(RESPONSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RaftlogException refused) {
                 throw refused;
             }
-            throw new RaftlogClusterException("the cluster could not be asked: " + e.getCause(), e);
+            throw new RaftlogClusterException("a request to the cluster failed: " + e.getCause(), e);
         } catch (TimeoutException e) {
-            throw new RaftlogClusterException("the cluster did not answer in " + ANSWER.toSeconds() + " s", e);
+            throw new RaftlogClusterException(
+                    "the cluster did not respond in " + RESPONSE_TIMEOUT.toSeconds() + " s", e);
         } catch (InterruptedException e) {
             throw interrupted(e);
         }
@@ -65,7 +66,7 @@ final class Await {
 
     private static void pause() {
         try {
-            Thread.sleep(LOOK_AGAIN_MS);
+            Thread.sleep(POLL_INTERVAL_MS);
         } catch (InterruptedException e) {
             throw interrupted(e);
         }

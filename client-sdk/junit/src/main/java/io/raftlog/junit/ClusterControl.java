@@ -44,7 +44,7 @@ public interface ClusterControl {
     /** Starts a node, after stopping it if it runs. It is ready when this returns. */
     void restart(int node);
 
-    /** Suspends a node's process with {@code SIGSTOP}: it keeps its connections and answers nothing. */
+    /** Suspends a node's process with {@code SIGSTOP}: its connections stay open, and it does not respond. */
     void pause(int node);
 
     /** Resumes a paused node. */
@@ -60,8 +60,8 @@ public interface ClusterControl {
     void cut(int one, int other);
 
     /**
-     * Restores the network, starts killed nodes and resumes paused ones. Returns when every node is ready and hears the
-     * others.
+     * Restores the network, starts killed nodes and resumes paused ones. Returns when every node is ready and suspects
+     * no other node.
      */
     void heal();
 }

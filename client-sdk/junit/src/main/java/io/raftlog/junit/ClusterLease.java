@@ -48,19 +48,19 @@ final class ClusterLease {
     /** Restores the cluster for the next test, or discards it. */
     void end() {
         control.end();
-        boolean asFound = false;
+        boolean restored = false;
         try {
-            // First, because a client with unsent records waits for their answers.
+            // First, because a client with unsent records waits for their responses.
             cluster.heal();
             if (client != null) {
                 client.close();
             }
             if (cluster.isWhole()) {
                 cluster.empty();
-                asFound = true;
+                restored = true;
             }
         } finally {
-            if (!asFound) {
+            if (!restored) {
                 clusters.discard(cluster);
             }
         }

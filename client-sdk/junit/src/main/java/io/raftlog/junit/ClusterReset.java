@@ -17,12 +17,12 @@ import java.util.stream.Collectors;
 /**
  * Deletes every topic and every consumer group of a healthy cluster.
  *
- * <p>A node answers from its copy of the metadata, which may miss a topic that was just created. So the nodes are asked
- * again until none of them has a replica.
+ * <p>A node's copy of the metadata may miss a topic that was just created. So the nodes are polled until none of them
+ * has a replica.
  */
 final class ClusterReset {
-    private static final Duration LEAVING = Duration.ofSeconds(5);
-    private static final Duration DELETING = Duration.ofSeconds(30);
+    private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration DELETE_TIMEOUT = Duration.ofSeconds(30);
     private static final Set<ErrorCode> GONE = Set.of(ErrorCode.UNKNOWN_TOPIC, ErrorCode.UNKNOWN_GROUP);
 
     private final Admin admin;
@@ -34,18 +34,18 @@ final class ClusterReset {
     /** Throws if something cannot be deleted, with the reason. */
     void run() {
         // A closed member has left already, or is about to.
-        awaitNothing(LEAVING, this::groups);
-        awaitNothing(DELETING, () -> groups().or(this::topics).or(this::replicas));
+        awaitEmpty(LEAVE_TIMEOUT, this::groups);
+        awaitEmpty(DELETE_TIMEOUT, () -> groups().or(this::topics).or(this::replicas));
     }
 
-    private static void awaitNothing(Duration patience, Supplier<Optional<String>> look) {
-        Await.nothingMissing(patience, look).ifPresent(left -> {
-            throw new RaftlogClusterException("what the test made is not gone: " + left);
+    private static void awaitEmpty(Duration timeout, Supplier<Optional<String>> check) {
+        Await.untilEmpty(timeout, check).ifPresent(left -> {
+            throw new RaftlogClusterException("cannot clean up after the test: " + left);
         });
     }
 
     private Optional<String> groups() {
-        return Await.answer(admin.listGroups()).stream()
+        return Await.get(admin.listGroups()).stream()
                 .map(GroupListing::groupId)
                 .flatMap(group -> delete(group).stream())
                 .findFirst();
@@ -53,7 +53,7 @@ final class ClusterReset {
 
     private Optional<String> topics() {
         List<String> names =
-                Await.answer(admin.listTopics()).stream().map(Topic::name).toList();
+                Await.get(admin.listTopics()).stream().map(Topic::name).toList();
         names.stream().map(admin::deleteTopic).toList().forEach(ClusterReset::awaitGone);
         return names.isEmpty() ? Optional.empty() : Optional.of("topics " + names);
     }
@@ -66,20 +66,20 @@ final class ClusterReset {
         } catch (RaftlogException e) {
             if (e.code() == ErrorCode.GROUP_NOT_EMPTY) {
                 return Optional.of("consumer group \"" + group + "\" still has members: " + members(group)
-                        + "; close what reads in a group before the test ends");
+                        + "; close all group consumers before the test ends");
             }
             throw e;
         }
     }
 
     private String members(String group) {
-        return Await.answer(admin.describeGroup(group)).members().stream()
+        return Await.get(admin.describeGroup(group)).members().stream()
                 .map(GroupDescription.Member::clientId)
                 .collect(Collectors.joining(", "));
     }
 
     private Optional<String> replicas() {
-        return Await.answer(admin.describeCluster()).nodes().stream()
+        return Await.get(admin.describeCluster()).nodes().stream()
                 .flatMap(node -> node.status().stream())
                 .filter(node ->
                         !node.replicas().isEmpty() || !node.quarantined().isEmpty())
@@ -90,7 +90,7 @@ final class ClusterReset {
 
     private static void awaitGone(CompletableFuture<Void> deletion) {
         try {
-            Await.answer(deletion);
+            Await.get(deletion);
         } catch (RaftlogException e) {
             if (!GONE.contains(e.code())) {
                 throw e;

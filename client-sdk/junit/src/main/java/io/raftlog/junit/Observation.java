@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  * <p>Thread-safe.
  */
 final class Observation {
-    private static final Duration ELECTION = Duration.ofSeconds(30);
+    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(30);
 
     private final Admin admin;
 
@@ -29,36 +29,38 @@ final class Observation {
         this.admin = admin;
     }
 
-    /** Returns when every node is ready and hears the others. Throws after the timeout, saying what is missing. */
-    void awaitHealth(Duration patience) {
-        Await.nothingMissing(
-                        patience,
-                        () -> ask(admin.describeCluster())
-                                .map(Observation::ailment)
-                                .orElse(Optional.of("no node answers")))
+    /**
+     * Returns when every node is ready and suspects no other node. Throws after the timeout, saying what is missing.
+     */
+    void awaitHealth(Duration timeout) {
+        Await.untilEmpty(
+                        timeout,
+                        () -> tryGet(admin.describeCluster())
+                                .map(Observation::problem)
+                                .orElse(Optional.of("no node responds")))
                 .ifPresent(missing -> {
                     throw new RaftlogClusterException(
-                            "the cluster is not healed after " + patience.toSeconds() + " s: " + missing);
+                            "the cluster is not healed after " + timeout.toSeconds() + " s: " + missing);
                 });
     }
 
-    private static Optional<String> ailment(ClusterDescription cluster) {
+    private static Optional<String> problem(ClusterDescription cluster) {
         return cluster.nodes().stream()
                 .map(node -> "node " + node.nodeId() + " "
-                        + node.status().map(Observation::ailment).orElse(node.unreachable()))
+                        + node.status().map(Observation::problem).orElse(node.unreachable()))
                 .filter(each -> !each.endsWith(" "))
                 .findFirst()
                 .or(() -> disagreement(cluster));
     }
 
     /** Empty if the node is healthy. */
-    private static String ailment(NodeStatus node) {
+    private static String problem(NodeStatus node) {
         if (!node.ready()) {
             return "is not ready";
         }
         return node.peers().stream()
                 .filter(NodeStatus.Peer::suspected)
-                .map(peer -> "holds node " + peer.nodeId() + " for dead: " + peer.reason())
+                .map(peer -> "suspects node " + peer.nodeId() + ": " + peer.reason())
                 .findFirst()
                 .orElse("");
     }
@@ -70,37 +72,37 @@ final class Observation {
                 .collect(Collectors.toSet());
         return leaders.size() == 1 && !leaders.contains(OptionalInt.empty())
                 ? Optional.empty()
-                : Optional.of("the nodes do not know yet who leads the metadata");
+                : Optional.of("the nodes do not agree on a metadata leader yet");
     }
 
     int awaitMetadataLeader() {
-        return Await.found(
-                        ELECTION,
-                        () -> ask(admin.describeCluster())
+        return Await.untilPresent(
+                        ELECTION_TIMEOUT,
+                        () -> tryGet(admin.describeCluster())
                                 .flatMap(cluster -> cluster.metadataLeader().stream()
                                         .boxed()
                                         .filter(leader -> cluster.nodes().stream()
                                                 .anyMatch(node -> node.nodeId() == leader && node.reachable()))
                                         .findFirst()))
                 .orElseThrow(() -> new RaftlogClusterException(
-                        "the metadata has had no leader for " + ELECTION.toSeconds() + " s"));
+                        "the metadata has had no leader for " + ELECTION_TIMEOUT.toSeconds() + " s"));
     }
 
     int awaitLeader(String topic, int partition) {
-        return Await.found(
-                        ELECTION,
+        return Await.untilPresent(
+                        ELECTION_TIMEOUT,
                         () -> leader(topic, partition)
                                 .filter(ReplicaStatus::writable)
                                 .flatMap(leader ->
                                         leader.leaderId().stream().boxed().findFirst()))
                 .orElseThrow(() -> new RaftlogClusterException(
-                        topic + "/" + partition + " has had no leader for " + ELECTION.toSeconds() + " s"));
+                        topic + "/" + partition + " has had no leader for " + ELECTION_TIMEOUT.toSeconds() + " s"));
     }
 
     /** Returns when all running replicas have caught up with the leader, or after the timeout. */
-    void awaitLevel(String topic, int partition, Duration patience) {
-        Await.found(patience, () -> {
-            Set<Integer> reachable = ask(admin.describeCluster()).stream()
+    void awaitCaughtUp(String topic, int partition, Duration timeout) {
+        Await.untilPresent(timeout, () -> {
+            Set<Integer> reachable = tryGet(admin.describeCluster()).stream()
                     .flatMap(cluster -> cluster.nodes().stream())
                     .filter(ClusterDescription.Node::reachable)
                     .map(ClusterDescription.Node::nodeId)
@@ -113,7 +115,7 @@ final class Observation {
     }
 
     private Optional<ReplicaStatus> leader(String topic, int partition) {
-        return ask(admin.describeTopic(topic))
+        return tryGet(admin.describeTopic(topic))
                 .flatMap(description -> description.partitions().stream()
                         .filter(each -> each.layout().partition() == partition)
                         .findFirst())
@@ -122,16 +124,16 @@ final class Observation {
 
     /** The nodes that are not being removed from the cluster. */
     List<Integer> activeNodes() {
-        return Await.answer(admin.placement().describe()).nodes().stream()
+        return Await.get(admin.placement().describe()).nodes().stream()
                 .filter(node -> node.state() == State.ACTIVE)
                 .map(PlacementDescription.Member::nodeId)
                 .toList();
     }
 
-    /** Empty if the cluster cannot answer now. */
-    private static <T> Optional<T> ask(CompletableFuture<T> question) {
+    /** Empty if the request fails. */
+    private static <T> Optional<T> tryGet(CompletableFuture<T> future) {
         try {
-            return Optional.of(Await.answer(question));
+            return Optional.of(Await.get(future));
         } catch (RaftlogException e) {
             return Optional.empty();
         }

@@ -13,7 +13,9 @@ import org.junit.jupiter.api.extension.ParameterResolutionException;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/** Gives each test the cluster and takes it back. {@link RaftlogCluster} describes what tests can rely on. */
+/**
+ * Leases the cluster to each test, and resets it afterwards. {@link RaftlogCluster} describes what tests can rely on.
+ */
 final class RaftlogClusterExtension implements BeforeEachCallback, AfterEachCallback, ParameterResolver {
     private static final Namespace NAMESPACE = Namespace.create(RaftlogClusterExtension.class);
     private static final Set<Class<?>> INJECTED = Set.of(RaftlogClient.class, Admin.class, ClusterControl.class);
@@ -43,15 +45,15 @@ final class RaftlogClusterExtension implements BeforeEachCallback, AfterEachCall
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         Class<?> type = parameter.getParameter().getType();
-        ClusterLease turn = context.getStore(NAMESPACE).get(ClusterLease.class, ClusterLease.class);
-        if (turn == null) {
+        ClusterLease lease = context.getStore(NAMESPACE).get(ClusterLease.class, ClusterLease.class);
+        if (lease == null) {
             throw new ParameterResolutionException("an injected " + type.getSimpleName()
                     + " belongs to one test: take it in the test method, or in a @BeforeEach or @AfterEach method");
         }
         if (type == ClusterControl.class) {
-            return turn.control();
+            return lease.control();
         }
-        return type == Admin.class ? turn.client().admin() : turn.client();
+        return type == Admin.class ? lease.client().admin() : lease.client();
     }
 
     private static RaftlogCluster annotation(ExtensionContext context) {

@@ -3,11 +3,7 @@ package io.raftlog.junit;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.junit.nodes.NodeClasses;
 import io.raftlog.junit.nodes.TestNodes;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
@@ -16,8 +12,7 @@ import java.util.function.Supplier;
  * <p>Thread-safe, if only one test uses it at a time.
  */
 final class SharedCluster implements AutoCloseable {
-    private static final Duration READY = Duration.ofMinutes(1);
-    private static final Duration CATCHING_UP = Duration.ofSeconds(5);
+    private static final Duration READY_TIMEOUT = Duration.ofMinutes(1);
 
     private final TestNodes nodes;
     /** Used by this class only; each test gets a client of its own. */
@@ -32,7 +27,7 @@ final class SharedCluster implements AutoCloseable {
     }
 
     static SharedCluster start(int count) {
-        TestNodes nodes = made(() -> NodeClasses.start(count));
+        TestNodes nodes = translatingFailure(() -> NodeClasses.start(count));
         return new SharedCluster(nodes, RaftlogClient.connect(nodes.bootstrapServers()));
     }
 
@@ -40,71 +35,23 @@ final class SharedCluster implements AutoCloseable {
         return nodes.bootstrapServers();
     }
 
-    String kafkaServers() {
-        return nodes.kafkaServers();
+    TestNodes nodes() {
+        return nodes;
     }
 
-    List<Integer> nodes() {
-        return nodes.numbers();
+    Observation observation() {
+        return observation;
     }
 
-    Path logOf(int node) {
-        return nodes.logOf(node);
-    }
-
-    int leaderOf(String topic, int partition) {
-        return observation.awaitLeader(topic, partition);
-    }
-
-    int metadataLeader() {
-        return observation.awaitMetadataLeader();
-    }
-
-    int killLeader(String topic, int partition) {
-        observation.awaitLevel(topic, partition, CATCHING_UP);
-        int leader = leaderOf(topic, partition);
-        kill(leader);
-        return leader;
-    }
-
-    void kill(int node) {
-        act(() -> nodes.kill(node));
-    }
-
-    void restart(int node) {
-        act(() -> nodes.restart(node));
-    }
-
-    void pause(int node) {
-        act(() -> nodes.pause(node));
-    }
-
-    void resume(int node) {
-        act(() -> nodes.resume(node));
-    }
-
-    void cut(int node) {
-        Set<Integer> others = new TreeSet<>(nodes());
-        others.remove(node);
-        if (others.isEmpty()) {
-            throw new RaftlogClusterException("node " + node + " is the only one: there is no link to cut");
-        }
-        act(() -> nodes.cut(node, others));
-    }
-
-    void cut(int one, int other) {
-        act(() -> nodes.cut(one, Set.of(other)));
-    }
-
-    /** Returns when every node runs, is ready and hears the others. */
+    /** Returns when every node runs, is ready and suspects no other node. */
     void heal() {
         act(nodes::heal);
-        observation.awaitHealth(READY);
+        observation.awaitHealth(READY_TIMEOUT);
     }
 
     /** Whether it still has its original nodes, and all are members. */
     boolean isWhole() {
-        return observation.activeNodes().equals(nodes());
+        return observation.activeNodes().equals(nodes.numbers());
     }
 
     /** Deletes all topics and groups. Returns when no node has any replica of them. */
@@ -121,14 +68,15 @@ final class SharedCluster implements AutoCloseable {
         }
     }
 
-    private static void act(Runnable action) {
-        made(() -> {
+    /** Runs an action on the nodes, and translates its failure. */
+    static void act(Runnable action) {
+        translatingFailure(() -> {
             action.run();
             return true;
         });
     }
 
-    private static <T> T made(Supplier<T> action) {
+    private static <T> T translatingFailure(Supplier<T> action) {
         try {
             return action.get();
         } catch (TestNodes.Failure e) {

@@ -1,13 +1,18 @@
 package io.raftlog.junit;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * The {@link ClusterControl} of one test. It stops working at the end of the test, so that threads left behind do not
  * disturb the next one.
  */
 final class TestControl implements ClusterControl {
+    private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(5);
+
     private final SharedCluster cluster;
     private volatile boolean ended;
 
@@ -33,62 +38,70 @@ final class TestControl implements ClusterControl {
 
     @Override
     public String kafkaServers() {
-        return cluster().kafkaServers();
+        return cluster().nodes().kafkaServers();
     }
 
     @Override
     public List<Integer> nodes() {
-        return cluster().nodes();
+        return cluster().nodes().numbers();
     }
 
     @Override
     public Path logOf(int node) {
-        return cluster().logOf(node);
+        return cluster().nodes().logOf(node);
     }
 
     @Override
     public int leaderOf(String topic, int partition) {
-        return cluster().leaderOf(topic, partition);
+        return cluster().observation().awaitLeader(topic, partition);
     }
 
     @Override
     public int metadataLeader() {
-        return cluster().metadataLeader();
+        return cluster().observation().awaitMetadataLeader();
     }
 
     @Override
     public int killLeader(String topic, int partition) {
-        return cluster().killLeader(topic, partition);
+        cluster().observation().awaitCaughtUp(topic, partition, CATCH_UP_TIMEOUT);
+        int leader = leaderOf(topic, partition);
+        kill(leader);
+        return leader;
     }
 
     @Override
     public void kill(int node) {
-        cluster().kill(node);
+        SharedCluster.act(() -> cluster().nodes().kill(node));
     }
 
     @Override
     public void restart(int node) {
-        cluster().restart(node);
+        SharedCluster.act(() -> cluster().nodes().restart(node));
     }
 
     @Override
     public void pause(int node) {
-        cluster().pause(node);
+        SharedCluster.act(() -> cluster().nodes().pause(node));
     }
 
     @Override
     public void resume(int node) {
-        cluster().resume(node);
+        SharedCluster.act(() -> cluster().nodes().resume(node));
     }
 
     @Override
     public void cut(int node) {
-        cluster().cut(node);
+        Set<Integer> others = new TreeSet<>(nodes());
+        others.remove(node);
+        if (others.isEmpty()) {
+            throw new RaftlogClusterException("node " + node + " is the only one: there is no link to cut");
+        }
+        SharedCluster.act(() -> cluster().nodes().cut(node, others));
     }
 
     @Override
     public void cut(int one, int other) {
-        cluster().cut(one, other);
+        SharedCluster.act(() -> cluster().nodes().cut(one, Set.of(other)));
     }
 
     @Override

@@ -21,10 +21,10 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** What tests leave behind that the extension cannot know of, and a JVM that does not come to its end. */
+/** Cleanup after a test that leaks a consumer, and after a JVM that is killed. */
 @Slow("starts clusters that are left behind")
 class LeftBehindTest {
-    private static final Duration DEADLINE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private static final List<RaftlogClient> OPEN = new ArrayList<>();
     private static final List<String> CLUSTERS = new ArrayList<>();
@@ -59,7 +59,7 @@ class LeftBehindTest {
                     .topics("orders")
                     .build()
                     .poll(Duration.ofMillis(100));
-            await().atMost(DEADLINE)
+            await().atMost(TIMEOUT)
                     .until(() -> !application
                             .admin()
                             .describeGroup("kitchen")
@@ -100,7 +100,7 @@ class LeftBehindTest {
 
             tests.destroyForcibly();
 
-            await().atMost(DEADLINE).until(() -> ProcessHandle.of(node).isEmpty() && Files.notExists(folder));
+            await().atMost(TIMEOUT).until(() -> ProcessHandle.of(node).isEmpty() && Files.notExists(folder));
         } finally {
             tests.destroyForcibly();
         }

@@ -17,7 +17,7 @@ import org.junit.platform.launcher.listeners.TestExecutionSummary;
 final class Plan {
     private Plan() {}
 
-    /** Runs these classes; all is over when it returns. */
+    /** Runs these classes; returns when they have finished. */
     static TestExecutionSummary run(Map<String, String> parameters, Class<?>... classes) {
         var listener = new SummaryGeneratingListener();
         var request = LauncherDiscoveryRequestBuilder.request()

@@ -7,10 +7,10 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** What cannot be had, and whether the message says why. */
+/** Invalid uses of the extension fail with a message that explains them. */
 class RefusedTest {
     @Test
-    void aClusterThatCannotBeMadeFailsItsTestsWithTheReason() {
+    void aClusterThatCannotStartFailsItsTestsWithTheReason() {
         var summary = Plan.run(Map.of(), NineNodes.class);
 
         assertThat(summary.getTestsFailedCount()).isEqualTo(2);
@@ -29,7 +29,7 @@ class RefusedTest {
     }
 
     @Test
-    void whatBelongsToATestIsNotGivenToAllOfThem() {
+    void parametersAreNotInjectedIntoBeforeAll() {
         var summary = Plan.run(Map.of(), ForAll.class);
 
         assertThat(summary.getTestsStartedCount()).isZero();

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** One plan of two classes, as parallel as the extension lets it be, and what its tests found when they began. */
+/** Runs two test classes in parallel, then checks the state in which each of their tests found the cluster. */
 @Slow("heals a cluster after each way of breaking it")
 class SharedClusterTest {
     private static final Map<String, String> IN_PARALLEL = Map.of(
@@ -43,7 +43,7 @@ class SharedClusterTest {
             "junit.jupiter.execution.parallel.config.fixed.parallelism", "4");
     private static final int TESTS = 7;
 
-    private static final Duration DEADLINE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private static final Collection<Found> FOUND = new ConcurrentLinkedQueue<>();
 
@@ -55,7 +55,7 @@ class SharedClusterTest {
             Path log,
             List<Topic> topics,
             List<GroupListing> groups,
-            int atWork) {}
+            int running) {}
 
     @BeforeAll
     static void runThePlan() {
@@ -98,12 +98,12 @@ class SharedClusterTest {
     }
 
     @Test
-    void testsThatRunInParallelTakeTurns() {
-        assertThat(FOUND).allSatisfy(found -> assertThat(found.atWork()).isEqualTo(1));
+    void parallelTestsUseTheClusterOneAtATime() {
+        assertThat(FOUND).allSatisfy(found -> assertThat(found.running()).isEqualTo(1));
     }
 
     @Test
-    void aControlIsOfNoUseAfterItsTest() {
+    void aControlFailsAfterItsTest() {
         assertThat(KEPT)
                 .isNotEmpty()
                 .allSatisfy(control -> assertThatThrownBy(() -> control.kill(1))
@@ -128,13 +128,13 @@ class SharedClusterTest {
         return FOUND.iterator().next().cluster().clusterId();
     }
 
-    /** Notes what each test begins with. */
-    abstract static class Watched {
-        private static final AtomicInteger AT_WORK = new AtomicInteger();
+    /** Records the state of the cluster before each test. */
+    abstract static class Observed {
+        private static final AtomicInteger RUNNING = new AtomicInteger();
 
         @BeforeEach
-        void look(TestInfo test, Admin admin, ClusterControl control) throws Exception {
-            int atWork = AT_WORK.incrementAndGet();
+        void observe(TestInfo test, Admin admin, ClusterControl control) throws Exception {
+            int running = RUNNING.incrementAndGet();
             ClusterDescription cluster = admin.describeCluster().get();
             FOUND.add(new Found(
                     test.getDisplayName(),
@@ -142,12 +142,12 @@ class SharedClusterTest {
                     control.logOf(1),
                     admin.listTopics().get(),
                     admin.listGroups().get(),
-                    atWork));
+                    running));
         }
 
         @AfterEach
         void leave() {
-            AT_WORK.decrementAndGet();
+            RUNNING.decrementAndGet();
         }
 
         /** Writes and reads, under names that every test uses. */
@@ -169,7 +169,7 @@ class SharedClusterTest {
 
     @RaftlogCluster
     @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-    static class Breaking extends Watched {
+    static class Breaking extends Observed {
         @Test
         @Order(1)
         void leavesOneNodeKilledAndOnePaused(RaftlogClient client, ClusterControl cluster) throws Exception {
@@ -201,7 +201,7 @@ class SharedClusterTest {
             cluster.cut(cutOff);
 
             write(client);
-            await().atMost(DEADLINE).until(() -> cluster.leaderOf("orders", 0) != cutOff);
+            await().atMost(TIMEOUT).until(() -> cluster.leaderOf("orders", 0) != cutOff);
             assertThat(client.admin().describeCluster().get().nodes())
                     .as("clients reach every node")
                     .allMatch(ClusterDescription.Node::reachable);
@@ -233,9 +233,9 @@ class SharedClusterTest {
             }
         }
 
-        /** Until these, and no others, lack something of partition 0 that its leader has. */
+        /** Waits until exactly these followers of partition 0 lag behind its leader. */
         private static void awaitFollowersBehind(RaftlogClient client, Set<Integer> behind) {
-            await().atMost(DEADLINE)
+            await().atMost(TIMEOUT)
                     .until(() ->
                             client.admin().describeTopic("orders").get().partitions().get(0).leaderStatus().stream()
                                     .anyMatch(leader -> leader.followers().stream()
@@ -253,7 +253,7 @@ class SharedClusterTest {
     }
 
     @RaftlogCluster
-    static class Other extends Watched {
+    static class Other extends Observed {
         @Test
         void leavesAProducerOpen(RaftlogClient client) throws Exception {
             work(client);

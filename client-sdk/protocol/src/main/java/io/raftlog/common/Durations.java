@@ -2,7 +2,7 @@ package io.raftlog.common;
 
 import java.time.Duration;
 
-/** Checks the range of all duration settings. */
+/** Validates the range of duration settings. */
 public final class Durations {
     /** Larger values would overflow when nanoseconds are added. */
     private static final Duration MAX = Duration.ofDays(365);

@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable.
  *
- * @param port 1 to 65535; 0 only to ask for a free port
+ * @param port 1 to 65535; 0 only to bind to a free port
  */
 public record NodeAddress(String host, int port) {
-    /** No resolver accepts more. Bounds what other nodes can make this one store and log. */
-    private static final int LONGEST_HOST = 255;
+    /** No resolver accepts more. The limit also bounds the text that a peer can make this node store and log. */
+    private static final int MAX_HOST_LENGTH = 255;
 
     private static final Pattern HOST_AND_PORT =
             Pattern.compile("(\\[(?<ipv6>[^\\[\\]\\s]+)]|(?<host>[^\\[\\]:/\\s]+)):(?<port>[0-9]{1,9})");
@@ -65,7 +65,7 @@ public record NodeAddress(String host, int port) {
      * later, and if it is only a part of the name they connect to another machine.
      */
     public void requireDialableHost() {
-        if (host.length() > LONGEST_HOST) {
+        if (host.length() > MAX_HOST_LENGTH) {
             throw new IllegalArgumentException(
                     "no connection can be made to a host whose name has " + host.length() + " characters");
         }

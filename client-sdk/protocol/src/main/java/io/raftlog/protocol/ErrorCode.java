@@ -11,7 +11,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Every reason why raftlog refuses a request, or cannot answer it. The number never changes: it is on the wire, and
+ * Every reason why raftlog refuses or fails a request. The number never changes: it is on the wire, and
  * printed as {@code RL-1004}. Its first two digits are the family: 10 names and requests, 20 routing and availability,
  * 30 records and sequences, 40 node and disk, 50 the client, 60 consumer groups.
  *
@@ -26,7 +26,7 @@ public enum ErrorCode {
             "The name of a topic must match " + Names.RULE + " and be neither . nor .. . An id has at most "
                     + Names.MAX_ID_BYTES + " bytes."),
     TOPIC_EXISTS(1003, false, DID_NOT_HAPPEN, "A topic of this name already exists."),
-    UNKNOWN_TOPIC(1004, false, DID_NOT_HAPPEN, "There is no such topic. Topics are never created by accident."),
+    UNKNOWN_TOPIC(1004, false, DID_NOT_HAPPEN, "There is no such topic. Topics are never created automatically."),
     UNKNOWN_PARTITION(1005, false, DID_NOT_HAPPEN, "The topic has no such partition."),
     INVALID_CONFIG(1006, false, DID_NOT_HAPPEN, "A configuration key is unknown or its value is out of range."),
     INVALID_PARTITION_COUNT(1007, false, DID_NOT_HAPPEN, "The partition count is out of range or would shrink."),
@@ -42,21 +42,21 @@ public enum ErrorCode {
 
     NOT_LEADER(2001, true, DID_NOT_HAPPEN, "Another node leads the partition, or none does yet."),
     LEADERSHIP_LOST(2002, true, UNKNOWN, "The leader stepped down before the write was committed."),
-    BUSY(2003, true, DID_NOT_HAPPEN, "Too much is in flight; try again shortly."),
+    BUSY(2003, true, DID_NOT_HAPPEN, "Too many requests are in flight; retry shortly."),
     NOT_READY(2004, true, DID_NOT_HAPPEN, "The node is starting or stopping."),
-    METADATA_UNAVAILABLE(2005, true, UNKNOWN, "The metadata group did not answer in time."),
+    METADATA_UNAVAILABLE(2005, true, UNKNOWN, "The metadata group did not respond in time."),
     REPLICA_NOT_HERE(2006, true, DID_NOT_HAPPEN, "The node has no replica of the partition."),
     READ_UNAVAILABLE(2007, true, DID_NOT_HAPPEN, "The leader could not confirm in time that it still leads."),
     NOT_COORDINATOR(2008, true, DID_NOT_HAPPEN, "Another node coordinates the consumer groups, or none does yet."),
-    COORDINATOR_LOADING(2009, true, DID_NOT_HAPPEN, "The coordinator of consumer groups is reading its state."),
+    COORDINATOR_LOADING(2009, true, DID_NOT_HAPPEN, "The group coordinator is loading its state."),
     WRONG_CLUSTER(2010, true, DID_NOT_HAPPEN, "The node belongs to another cluster."),
 
     CORRUPT_BATCH(3001, false, DID_NOT_HAPPEN, "The batch is damaged: its CRC, length or magic is wrong."),
     UNSUPPORTED_BATCH(3002, false, DID_NOT_HAPPEN, "The batch has a magic, codec or attribute that is not accepted."),
     RECORD_TOO_LARGE(3003, false, DID_NOT_HAPPEN, "A batch is larger than the topic's max.message.bytes."),
     OUT_OF_ORDER_SEQUENCE(3004, true, DID_NOT_HAPPEN, "The producer's batch does not follow its last one."),
-    UNKNOWN_PRODUCER(3005, false, DID_NOT_HAPPEN, "The partition no longer remembers this producer."),
-    STALE_PRODUCER_EPOCH(3006, false, DID_NOT_HAPPEN, "A newer producer with the same id has taken over."),
+    UNKNOWN_PRODUCER(3005, false, DID_NOT_HAPPEN, "The producer's state in the partition has expired."),
+    STALE_PRODUCER_EPOCH(3006, false, DID_NOT_HAPPEN, "The producer was fenced by a newer one with the same id."),
     DUPLICATE_TOO_OLD(
             3007,
             false,
@@ -91,7 +91,7 @@ public enum ErrorCode {
             4011, false, DID_NOT_HAPPEN, "The node has stopped itself repeatedly for the same reason and stays down."),
     ENTRY_INAPPLICABLE(
             4012, false, UNKNOWN, "A committed entry cannot be applied: the node stays down instead of skipping it."),
-    CLOCK_APART(4013, false, NO_REQUEST, "The node's clock differs from those of most nodes."),
+    CLOCK_APART(4013, false, NO_REQUEST, "The node's clock is skewed against the majority of the nodes."),
     METADATA_BEHIND(4014, false, NO_REQUEST, "The node's copy of the metadata is behind that of another node."),
     TOO_MANY_OPEN_FILES(
             4015, false, DID_NOT_HAPPEN, "The node has reached the operating system's limit of open files."),
@@ -99,32 +99,33 @@ public enum ErrorCode {
             4016,
             false,
             DID_NOT_HAPPEN,
-            "The node runs an older version than its data or its cluster needs. Nothing is lost: install the later one."),
+            "The node runs an older version than its data or its cluster needs. Nothing is lost: install the newer version."),
     LEVEL_TOO_LOW(
             4017,
             false,
             DID_NOT_HAPPEN,
-            "Some nodes of the cluster run a version that does not support this, or may go back to one."),
-    PORT_UNREACHABLE(4020, false, NO_REQUEST, "A node does not answer at the address that others were told."),
-    COORDINATOR_FAILED(4021, false, NO_REQUEST, "The coordinator of consumer groups does not start."),
+            "Some nodes of the cluster run a version that does not support this, or may be downgraded to one."),
+    PORT_UNREACHABLE(4020, false, NO_REQUEST, "A node is unreachable at its advertised address."),
+    COORDINATOR_FAILED(4021, false, NO_REQUEST, "The group coordinator failed to start."),
 
-    TIMED_OUT(5001, true, UNKNOWN, "No answer within the deadline; it may have been carried out."),
+    TIMED_OUT(5001, true, UNKNOWN, "The request timed out; it may have taken effect."),
     NOT_SENT(5002, true, DID_NOT_HAPPEN, "The deadline passed before anything was sent."),
     UNREACHABLE(5003, true, DID_NOT_HAPPEN, "No node of the cluster could be reached."),
     CLOSED(5004, false, DID_NOT_HAPPEN, "The client was closed."),
     BUFFER_FULL(5005, true, DID_NOT_HAPPEN, "The producer's buffer stayed full."),
     DECODING_FAILED(5006, false, DID_NOT_HAPPEN, "The serde could not decode a record."),
-    NOT_FOUND(5007, false, DID_NOT_HAPPEN, "What was asked for does not exist."),
+    NOT_FOUND(5007, false, DID_NOT_HAPPEN, "The requested resource does not exist."),
     CHECK_FAILED(5008, false, DID_NOT_HAPPEN, "A check failed."),
-    CONNECTION_LOST(5009, true, UNKNOWN, "The connection broke before the answer came; it may have been carried out."),
+    CONNECTION_LOST(
+            5009, true, UNKNOWN, "The connection broke before the response; the request may have taken effect."),
 
     UNKNOWN_GROUP(6001, false, DID_NOT_HAPPEN, "There is no such consumer group."),
-    UNKNOWN_MEMBER(6002, false, DID_NOT_HAPPEN, "The group has no such member: it left, or was removed as dead."),
+    UNKNOWN_MEMBER(6002, false, DID_NOT_HAPPEN, "The group has no such member: it left, or its session expired."),
     STALE_MEMBER_EPOCH(6003, false, DID_NOT_HAPPEN, "The member was fenced: the group has continued without it."),
     PARTITION_NOT_OWNED(6004, false, DID_NOT_HAPPEN, "Another member of the group, or none, has the partition."),
     OFFSET_BEYOND_END(6005, false, DID_NOT_HAPPEN, "The offset to commit lies beyond the end of the partition."),
     OFFSET_WOULD_GO_BACK(
-            6006, false, DID_NOT_HAPPEN, "A higher offset is committed already, and no rewind was asked for."),
+            6006, false, DID_NOT_HAPPEN, "A higher offset is committed already, and the commit is no rewind."),
     INSTANCE_ID_IN_USE(6007, false, DID_NOT_HAPPEN, "Another live member of the group has this instance id."),
     GROUP_NOT_EMPTY(6008, false, DID_NOT_HAPPEN, "The group has running members: stop them first."),
     NOTHING_TO_UNDO(6009, false, DID_NOT_HAPPEN, "No reset of the group's offsets can be undone.");

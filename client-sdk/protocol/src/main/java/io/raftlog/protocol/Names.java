@@ -6,13 +6,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The rules for names, which are Kafka's, and safe ways to show them. The name of a topic has few kinds of characters. The
- * id of a group, a member, a client or a transactional producer is any text that Kafka's protocol can carry.
+ * The rules for names, which are Kafka's, and safe ways to show them. A topic name is limited to a few ASCII
+ * characters. The id of a group, a member, a client or a transactional producer is any text that Kafka's protocol can
+ * carry.
  */
 public final class Names {
-    public static final int MOST_CHARACTERS = 249;
+    public static final int MAX_LENGTH = 249;
     /** Every name matches this. "." and ".." match, but are not allowed. */
-    public static final String RULE = "[a-zA-Z0-9._-]{1," + MOST_CHARACTERS + "}";
+    public static final String RULE = "[a-zA-Z0-9._-]{1," + MAX_LENGTH + "}";
 
     /** The longest string of Kafka's protocol, in bytes of UTF-8. */
     public static final int MAX_ID_BYTES = Short.MAX_VALUE;
@@ -22,7 +23,7 @@ public final class Names {
 
     private static final Pattern SHELL_WORD = Pattern.compile("[\\w.:/@%+,-]+");
     private static final Pattern PATTERN = Pattern.compile(RULE);
-    private static final int PRINTED_CHARACTERS = 80;
+    private static final int MAX_PRINTED_LENGTH = 80;
 
     private Names() {}
 
@@ -45,7 +46,7 @@ public final class Names {
     }
 
     /**
-     * Refuses an id that no answer to a Kafka client could carry; empty for any other text.
+     * Refuses an id that is too long for Kafka's protocol; empty for any other text.
      *
      * @param what the kind of id, as in "group id"
      */
@@ -60,9 +61,9 @@ public final class Names {
 
     /** Any text, shortened and without control characters, for use in a message. */
     public static String printable(String name) {
-        String shown = name.length() <= PRINTED_CHARACTERS
+        String shown = name.length() <= MAX_PRINTED_LENGTH
                 ? name
-                : name.substring(0, PRINTED_CHARACTERS) + "… (" + name.length() + " characters)";
+                : name.substring(0, MAX_PRINTED_LENGTH) + "… (" + name.length() + " characters)";
         return escaped(shown);
     }
 

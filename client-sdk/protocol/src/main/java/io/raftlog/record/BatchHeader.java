@@ -24,8 +24,8 @@ public record BatchHeader(long baseOffset, long nextOffset, int sizeInBytes, lon
             throw new CorruptBatchException("magic " + magic + ", only 2 is known");
         }
         int length = bytes.getInt(index + BatchLayout.LENGTH);
-        if (length < BatchLayout.RECORDS - BatchLayout.BEFORE_LENGTH_COUNTS
-                || length > Integer.MAX_VALUE - BatchLayout.BEFORE_LENGTH_COUNTS) {
+        if (length < BatchLayout.RECORDS - BatchLayout.LOG_OVERHEAD
+                || length > Integer.MAX_VALUE - BatchLayout.LOG_OVERHEAD) {
             throw new CorruptBatchException("length field " + length + ", no batch is that short or long");
         }
         long baseOffset = bytes.getLong(index + BatchLayout.BASE_OFFSET);
@@ -37,7 +37,7 @@ public record BatchHeader(long baseOffset, long nextOffset, int sizeInBytes, lon
         return new BatchHeader(
                 baseOffset,
                 baseOffset + lastOffsetDelta + 1,
-                length + BatchLayout.BEFORE_LENGTH_COUNTS,
+                length + BatchLayout.LOG_OVERHEAD,
                 bytes.getLong(index + BatchLayout.MAX_TIMESTAMP),
                 (bytes.getShort(index + BatchLayout.ATTRIBUTES) & BatchLayout.CONTROL_BIT) != 0);
     }

@@ -21,10 +21,10 @@ final class BatchLayout {
     static final int RECORDS = 61;
 
     /** Base offset and length, which the length field does not include. */
-    static final int BEFORE_LENGTH_COUNTS = 12;
+    static final int LOG_OVERHEAD = 12;
 
     /** Key length and value length of a record's header. */
-    static final int SMALLEST_HEADER = 2;
+    static final int MIN_RECORD_HEADER_BYTES = 2;
 
     static final byte MAGIC_V2 = 2;
 

@@ -24,7 +24,7 @@ public record BatchRules(
         LongFunction<Optional<Refusal>> timestampCheck,
         Optional<CodecAndLevel> compression) {
 
-    /** Nothing but a limit of the size. */
+    /** Rules with only a size limit. */
     public static BatchRules upTo(int maxBytes) {
         return new BatchRules(
                 maxBytes, Integer.MAX_VALUE, false, false, timestamp -> Optional.empty(), Optional.empty());

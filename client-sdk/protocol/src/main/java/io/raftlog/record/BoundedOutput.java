@@ -13,7 +13,7 @@ import java.util.Arrays;
  * <p>Confined to one thread.
  */
 final class BoundedOutput extends OutputStream {
-    private static final int SMALLEST = 512;
+    private static final int MIN_CAPACITY = 512;
 
     /** The limit would be exceeded; the bytes may be valid otherwise. */
     static final class LimitExceededException extends CorruptBatchException {
@@ -32,7 +32,7 @@ final class BoundedOutput extends OutputStream {
     /** @param expectedBytes the initial size; a guess that may be wrong, or even negative after an overflow */
     BoundedOutput(int expectedBytes, int maxBytes) {
         this.maxBytes = Math.max(maxBytes, 0);
-        this.array = new byte[Math.min(Math.max(expectedBytes, SMALLEST), this.maxBytes)];
+        this.array = new byte[Math.min(Math.max(expectedBytes, MIN_CAPACITY), this.maxBytes)];
     }
 
     byte[] array() {
@@ -51,10 +51,10 @@ final class BoundedOutput extends OutputStream {
     /** Makes room for {@code bytes} more; a negative number counts as an overflow. */
     void reserve(int bytes) {
         if (bytes < 0 || bytes > room()) {
-            throw tooMany();
+            throw limitExceeded();
         }
         if (bytes > array.length - size) {
-            long doubled = Math.max(SMALLEST, 2L * array.length);
+            long doubled = Math.max(MIN_CAPACITY, 2L * array.length);
             array = Arrays.copyOf(array, (int) Math.min(maxBytes, Math.max(doubled, (long) size + bytes)));
         }
     }
@@ -79,7 +79,7 @@ final class BoundedOutput extends OutputStream {
     boolean readFrom(InputStream in) throws IOException {
         if (room() == 0) {
             if (in.read() >= 0) {
-                throw tooMany();
+                throw limitExceeded();
             }
             return false;
         }
@@ -89,7 +89,7 @@ final class BoundedOutput extends OutputStream {
         return read >= 0;
     }
 
-    LimitExceededException tooMany() {
+    LimitExceededException limitExceeded() {
         return new LimitExceededException("decompressed records would be more than the " + maxBytes + " bytes allowed");
     }
 

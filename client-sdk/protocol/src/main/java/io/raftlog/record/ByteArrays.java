@@ -14,12 +14,12 @@ public interface ByteArrays {
         }
 
         @Override
-        public void giveBack(byte[] array) {}
+        public void release(byte[] array) {}
     };
 
     /** An array of exactly this length, with arbitrary content. */
     byte[] take(int length);
 
     /** Allows the array to be reused. The caller must not read it afterwards, and must return it at most once. */
-    void giveBack(byte[] array);
+    void release(byte[] array);
 }

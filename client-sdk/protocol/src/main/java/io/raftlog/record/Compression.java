@@ -19,7 +19,7 @@ abstract class Compression {
     private static final Set<CompressionCodec> USABLE =
             Collections.synchronizedSet(EnumSet.noneOf(CompressionCodec.class));
 
-    /** How much more room than it fills an {@link #encoder} may reserve in its target. */
+    /** How many bytes an {@link #encoder} may reserve in its target beyond those that it writes. */
     static final int MAX_RESERVE_BYTES = 128 << 10;
 
     /** Decompresses piece by piece. Confined to one thread. */
@@ -81,7 +81,7 @@ abstract class Compression {
         compress(CodecAndLevel.of(codec).level(), source, begin, end, target);
     }
 
-    /** Like {@link #compress}, but as small as the codec can, however long that takes. */
+    /** Like {@link #compress}, at the codec's highest level. */
     void compressBest(byte[] source, int begin, int end, BoundedOutput target) {
         compress(source, begin, end, target);
     }

@@ -24,7 +24,7 @@ public final class EmptyBatch {
         int size = BatchLayout.RECORDS;
         ByteBuffer batch = ByteBuffer.allocate(size)
                 .putLong(BatchLayout.BASE_OFFSET, baseOffset)
-                .putInt(BatchLayout.LENGTH, size - BatchLayout.BEFORE_LENGTH_COUNTS)
+                .putInt(BatchLayout.LENGTH, size - BatchLayout.LOG_OVERHEAD)
                 .putInt(BatchLayout.LEADER_EPOCH, leaderEpoch)
                 .put(BatchLayout.MAGIC, BatchLayout.MAGIC_V2)
                 .putInt(BatchLayout.LAST_OFFSET_DELTA, (int) (nextOffset - baseOffset - 1))

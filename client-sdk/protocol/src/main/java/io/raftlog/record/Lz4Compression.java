@@ -144,7 +144,7 @@ final class Lz4Compression extends Compression {
         } catch (LZ4Exception e) {
             // The library does not tell a malformed block from one that lacks room.
             throw room < largest
-                    ? target.tooMany()
+                    ? target.limitExceeded()
                     : new CorruptBatchException("an LZ4 block is malformed or gives more than " + room + " bytes", e);
         }
     }

@@ -20,8 +20,8 @@ public final class RecordBatch {
      */
     public static final int MAX_BYTES = 16 << 20;
 
-    /** The largest batch of a topic that does not say otherwise; Kafka's default. */
-    public static final int DEFAULT_MAX_BYTES = (1 << 20) + BatchLayout.BEFORE_LENGTH_COUNTS;
+    /** The default of {@code max.message.bytes}, as in Kafka. */
+    public static final int DEFAULT_MAX_BYTES = (1 << 20) + BatchLayout.LOG_OVERHEAD;
 
     /**
      * The largest size of a batch before compression. No {@link RecordBatchBuilder} exceeds it, so it is a safe bound
@@ -60,9 +60,9 @@ public final class RecordBatch {
             throw new CorruptBatchException("magic " + magic + ", only 2 is known");
         }
         int length = batch.getInt(BatchLayout.LENGTH);
-        if (length != batch.limit() - BatchLayout.BEFORE_LENGTH_COUNTS) {
+        if (length != batch.limit() - BatchLayout.LOG_OVERHEAD) {
             throw new CorruptBatchException("length field " + length + ", but "
-                    + (batch.limit() - BatchLayout.BEFORE_LENGTH_COUNTS) + " bytes follow it");
+                    + (batch.limit() - BatchLayout.LOG_OVERHEAD) + " bytes follow it");
         }
         int codec = batch.getShort(BatchLayout.ATTRIBUTES) & BatchLayout.CODEC_BITS;
         if (!CompressionCodec.isKnown(codec)) {
@@ -165,7 +165,7 @@ public final class RecordBatch {
         return bytes.getInt(BatchLayout.COUNT);
     }
 
-    /** How many offsets it takes: as many as it has records, unless some were removed. */
+    /** The number of offsets that the batch spans. It exceeds {@link #count} if compaction has removed records. */
     public int offsets() {
         return lastOffsetDelta() + 1;
     }
@@ -196,8 +196,8 @@ public final class RecordBatch {
     }
 
     /**
-     * A copy of this batch in which all records have one timestamp, given by a broker. Their own stay in it without a
-     * meaning, so that nothing has to be compressed again.
+     * A copy of this batch in which all records have one timestamp, given by a broker. The records' own timestamps stay
+     * in place and are ignored, so that nothing has to be recompressed.
      */
     public ByteBuffer withLogAppendTime(long timestampMs) {
         ByteBuffer copy =

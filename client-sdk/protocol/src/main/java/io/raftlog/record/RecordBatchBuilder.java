@@ -61,13 +61,13 @@ public final class RecordBatchBuilder {
     /** An upper bound for the size of a batch with only this record, before compression. */
     public static long upperBound(@Nullable ByteBuffer key, @Nullable ByteBuffer value, List<RecordHeader> headers) {
         // Length, attributes, timestamp and offset delta, key and value length, header count.
-        long most = HEADER_BYTES + 5 + 1 + 10 + 5 + 5 + 5 + 5;
-        most += (key == null ? 0 : key.remaining()) + (long) (value == null ? 0 : value.remaining());
+        long maxSize = HEADER_BYTES + 5 + 1 + 10 + 5 + 5 + 5 + 5;
+        maxSize += (key == null ? 0 : key.remaining()) + (long) (value == null ? 0 : value.remaining());
         for (RecordHeader header : headers) {
             ByteBuffer headerValue = header.value();
-            most += 10 + 3L * header.key().length() + (headerValue == null ? 0 : headerValue.remaining());
+            maxSize += 10 + 3L * header.key().length() + (headerValue == null ? 0 : headerValue.remaining());
         }
-        return most;
+        return maxSize;
     }
 
     /**
@@ -166,7 +166,7 @@ public final class RecordBatchBuilder {
         byte[] last = bytes;
         bytes = RELEASED;
         count = 0;
-        arrays.giveBack(last);
+        arrays.release(last);
     }
 
     private byte[] compress() {
@@ -176,7 +176,7 @@ public final class RecordBatchBuilder {
             out.advance(HEADER_BYTES);
             Compression.of(codec).compress(bytes, HEADER_BYTES, size, out);
             if (out.size() < size) {
-                arrays.giveBack(bytes);
+                arrays.release(bytes);
                 bytes = out.array();
                 builtSize = out.size();
                 builtCodec = codec;
@@ -190,7 +190,7 @@ public final class RecordBatchBuilder {
     private ByteBuffer stamp(
             ByteBuffer batch, short attributes, long producerId, short producerEpoch, int baseSequence) {
         batch.putLong(BatchLayout.BASE_OFFSET, 0)
-                .putInt(BatchLayout.LENGTH, builtSize - BatchLayout.BEFORE_LENGTH_COUNTS)
+                .putInt(BatchLayout.LENGTH, builtSize - BatchLayout.LOG_OVERHEAD)
                 .putInt(BatchLayout.LEADER_EPOCH, RecordBatch.NO_LEADER_EPOCH)
                 .put(BatchLayout.MAGIC, BatchLayout.MAGIC_V2)
                 .putShort(BatchLayout.ATTRIBUTES, attributes)
@@ -208,7 +208,7 @@ public final class RecordBatchBuilder {
         if (end > bytes.length) {
             byte[] larger = arrays.take(Math.max(end, Math.min(2 * bytes.length, maxBytes)));
             System.arraycopy(bytes, 0, larger, 0, size);
-            arrays.giveBack(bytes);
+            arrays.release(bytes);
             bytes = larger;
         }
     }

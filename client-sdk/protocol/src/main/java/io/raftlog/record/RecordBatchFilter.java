@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * unless it has one: the time until which they are kept at least. As in Kafka, it is stored in place of the base
  * timestamp, and a control record counts as a tombstone.
  *
- * <p>A batch that its producer compressed well may outgrow {@link RecordBatch#MAX_BYTES} at the codec's default level. It
- * is then compressed as well as possible, with another codec if necessary.
+ * <p>A batch that its producer compressed well may outgrow {@link RecordBatch#MAX_BYTES} at the codec's default level.
+ * It is then compressed as well as possible, with another codec if necessary.
  */
 public final class RecordBatchFilter {
     /** Decides which records to keep. */
@@ -63,8 +63,8 @@ public final class RecordBatchFilter {
      *
      * @param newHorizonMs the delete horizon to set if one is needed
      * @throws CorruptBatchException if the records cannot be decoded
-     * @throws IllegalStateException if the remaining records fit into no batch. The caller must not keep the original and go
-     *     on: its obsolete records would come back once their tombstones are removed
+     * @throws IllegalStateException if the remaining records fit into no batch. The caller must not continue with the
+     *     original: its obsolete records would reappear once their tombstones are removed
      */
     public static Filtered filter(RecordBatch batch, Rule rule, long newHorizonMs, int maxDecompressedBytes) {
         if (batch.count() == 0) {
@@ -105,7 +105,8 @@ public final class RecordBatchFilter {
         if (getsHorizon
                 && (rewritten.sizeInBytes() > RecordBatch.MAX_BYTES
                         || encodedBytes > RecordBatch.MAX_UNCOMPRESSED_BYTES)) {
-            // A horizon lengthens the timestamp deltas. No backup or reader takes such a batch, so its tombstones stay.
+            // A horizon lengthens the timestamp deltas. No backup or reader accepts an oversized batch, so its
+            // tombstones are kept without a horizon.
             tombstonesKept = false;
             return result(newHorizonMs);
         }
@@ -119,7 +120,7 @@ public final class RecordBatchFilter {
 
     private ByteBuffer encode(int count, boolean getsHorizon, long newHorizonMs) {
         long baseTimestamp = getsHorizon ? newHorizonMs : batch.baseTimestamp();
-        byte[] bytes = new byte[BatchLayout.RECORDS + mostBytes(count)];
+        byte[] bytes = new byte[BatchLayout.RECORDS + maxEncodedBytes(count)];
         int size = copyKept(bytes, baseTimestamp);
         encodedBytes = size - BatchLayout.RECORDS;
         CompressionCodec codec = batch.compression();
@@ -156,7 +157,7 @@ public final class RecordBatchFilter {
     }
 
     /** A new base timestamp can make each record's timestamp delta, and so its length, take more bytes. */
-    private int mostBytes(int count) {
+    private int maxEncodedBytes(int count) {
         return Math.addExact(records.limit(), Math.multiplyExact(count, 2 * Varints.sizeOf(Long.MAX_VALUE)));
     }
 
@@ -194,7 +195,7 @@ public final class RecordBatchFilter {
     private ByteBuffer stamp(ByteBuffer target, int count, short attributes, long baseTimestamp) {
         int size = target.limit();
         target.put(0, batch.buffer(), 0, BatchLayout.RECORDS);
-        target.putInt(BatchLayout.LENGTH, size - BatchLayout.BEFORE_LENGTH_COUNTS)
+        target.putInt(BatchLayout.LENGTH, size - BatchLayout.LOG_OVERHEAD)
                 .putShort(BatchLayout.ATTRIBUTES, attributes)
                 .putLong(BatchLayout.BASE_TIMESTAMP, baseTimestamp)
                 .putInt(BatchLayout.COUNT, count);

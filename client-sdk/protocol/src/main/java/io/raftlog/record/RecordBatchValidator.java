@@ -14,13 +14,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks every record of a batch before a leader appends it, and repairs what Kafka repairs: the largest timestamp in the
- * header, offset deltas, and the codec. Which check comes first, and its error, are Kafka's too (decision 054).
+ * Checks every record of a batch before a leader appends it, and repairs what Kafka repairs: the largest timestamp in
+ * the header, offset deltas, and the codec. Which check comes first, and its error, are Kafka's too (decision 054).
  *
  * <p>Accepts any bytes, never changes them, and never throws. Thread-safe.
  */
 public final class RecordBatchValidator {
-    /** The most records that a refusal names. librdkafka puts as many into a batch by default. */
+    /** The maximum number of records that a refusal names. librdkafka puts as many into a batch by default. */
     public static final int MAX_RECORD_ERRORS = 10_000;
 
     /** The smallest length field of a message of any magic. */
@@ -103,13 +103,12 @@ public final class RecordBatchValidator {
             return unsupported("magic " + bytes.get(BatchLayout.MAGIC) + ": only record batches of magic 2 are taken");
         }
         int length = bytes.getInt(BatchLayout.LENGTH);
-        int following = size - BatchLayout.BEFORE_LENGTH_COUNTS;
+        int following = size - BatchLayout.LOG_OVERHEAD;
         if (length == following) {
             return null;
         }
-        Refusal behind = length < following
-                ? garbage(bytes.slice(BatchLayout.BEFORE_LENGTH_COUNTS + length, following - length))
-                : null;
+        Refusal behind =
+                length < following ? garbage(bytes.slice(BatchLayout.LOG_OVERHEAD + length, following - length)) : null;
         return Refusal.of(
                 behind == null ? ErrorCode.INVALID_RECORD : behind.code(),
                 "length field " + length + ", but " + following
@@ -118,7 +117,7 @@ public final class RecordBatchValidator {
 
     /** Recognizes bytes that cannot be the beginning of a batch of any magic. */
     private static @Nullable Refusal garbage(ByteBuffer bytes) {
-        if (bytes.limit() >= BatchLayout.BEFORE_LENGTH_COUNTS && bytes.getInt(BatchLayout.LENGTH) < MIN_LENGTH) {
+        if (bytes.limit() >= BatchLayout.LOG_OVERHEAD && bytes.getInt(BatchLayout.LENGTH) < MIN_LENGTH) {
             return corrupt("length field " + bytes.getInt(BatchLayout.LENGTH) + ": no batch is so short");
         }
         int magic = bytes.limit() > BatchLayout.MAGIC ? bytes.get(BatchLayout.MAGIC) : 0;
@@ -190,7 +189,7 @@ public final class RecordBatchValidator {
     }
 
     private @Nullable Refusal producer() {
-        // Without an id the two others mean nothing, and kafkajs sends zeros.
+        // Without a producer id, epoch and sequence are ignored; kafkajs sends zeros.
         return batch.producerId() < 0 || (batch.producerEpoch() >= 0 && batch.baseSequence() >= 0)
                 ? null
                 : invalid("producer id " + batch.producerId() + ", epoch " + batch.producerEpoch() + ", sequence "
@@ -202,7 +201,8 @@ public final class RecordBatchValidator {
         int lastOffsetDelta = batch.lastOffsetDelta();
         long baseTimestamp = batch.baseTimestamp();
         int maxRecordBytes = batch.compression() == CompressionCodec.NONE ? Integer.MAX_VALUE : rules.maxRecordBytes();
-        // A producer's claim to a broker's timestamps is dropped, unless the batch has none or is to get them here.
+        // As in Kafka, a producer's LogAppendTime flag is cleared. It is an error if the batch has no timestamp, or if
+        // the topic uses LogAppendTime.
         boolean claimsAppendTime = !copy
                 && batch.hasLogAppendTime()
                 && (rules.logAppendTime() || batch.maxTimestamp() == RecordBatch.NO_TIMESTAMP);
@@ -278,7 +278,7 @@ public final class RecordBatchValidator {
                     errors));
         }
         CodecAndLevel target = rules.compression().orElse(CodecAndLevel.of(batch.compression()));
-        // Among the bits that go is the delete horizon: with it, compaction would remove tombstones before their time.
+        // All other bits are cleared. A producer's delete horizon would let compaction remove tombstones too early.
         int attributes = (batch.attributes() & BatchLayout.TRANSACTIONAL_BIT)
                 | target.codec().id();
         if (target.codec() != batch.compression()) {
@@ -353,7 +353,7 @@ public final class RecordBatchValidator {
     }
 
     private Result seal(ByteBuffer copy, int attributes, long largestTimestamp) {
-        copy.putInt(BatchLayout.LENGTH, copy.limit() - BatchLayout.BEFORE_LENGTH_COUNTS)
+        copy.putInt(BatchLayout.LENGTH, copy.limit() - BatchLayout.LOG_OVERHEAD)
                 .putShort(BatchLayout.ATTRIBUTES, (short) attributes)
                 .putLong(BatchLayout.MAX_TIMESTAMP, largestTimestamp)
                 .putLong(BatchLayout.PRODUCER_ID, Math.max(batch.producerId(), RecordBatch.NO_PRODUCER_ID));

@@ -6,9 +6,9 @@ import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive batches, as in a segment or in the answer to a fetch. An incomplete batch at the end is skipped, because
- * a fetch may end within a batch. Invalid bytes end the iteration with {@link CorruptBatchException}. CRCs are not
- * checked.
+ * Consecutive batches, as in a segment or in the response to a fetch. An incomplete batch at the end is skipped,
+ * because a fetch may end within a batch. Invalid bytes end the iteration with {@link CorruptBatchException}. CRCs are
+ * not checked.
  *
  * <p>Immutable.
  */
@@ -62,7 +62,7 @@ public final class RecordBatches implements Iterable<RecordBatch> {
             return Integer.MAX_VALUE;
         }
         int length = bytes.getInt(position + BatchLayout.LENGTH);
-        if (length < RecordBatch.HEADER_BYTES - BatchLayout.BEFORE_LENGTH_COUNTS) {
+        if (length < RecordBatch.HEADER_BYTES - BatchLayout.LOG_OVERHEAD) {
             throw new CorruptBatchException(
                     "length field " + length + " at byte " + position + " is shorter than a batch header");
         }
@@ -70,8 +70,8 @@ public final class RecordBatches implements Iterable<RecordBatch> {
             throw new CorruptBatchException("magic " + bytes.get(position + BatchLayout.MAGIC) + " at byte "
                     + (position + BatchLayout.MAGIC) + ", only 2 is known");
         }
-        return length > Integer.MAX_VALUE - BatchLayout.BEFORE_LENGTH_COUNTS
+        return length > Integer.MAX_VALUE - BatchLayout.LOG_OVERHEAD
                 ? Integer.MAX_VALUE
-                : length + BatchLayout.BEFORE_LENGTH_COUNTS;
+                : length + BatchLayout.LOG_OVERHEAD;
     }
 }

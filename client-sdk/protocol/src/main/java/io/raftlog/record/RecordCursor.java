@@ -97,7 +97,7 @@ final class RecordCursor {
     }
 
     private void skipHeaders(FieldReader reader) {
-        if (headerCount < 0 || headerCount > reader.remaining() / BatchLayout.SMALLEST_HEADER) {
+        if (headerCount < 0 || headerCount > reader.remaining() / BatchLayout.MIN_RECORD_HEADER_BYTES) {
             throw new CorruptBatchException(
                     headerCount + " headers cannot be in the " + reader.remaining() + " bytes left");
         }

@@ -80,7 +80,7 @@ final class RecordStream implements AutoCloseable {
         boolean hasKey = skipField();
         skipField();
         int headers = varint();
-        if (headers < 0 || headers > rest() / BatchLayout.SMALLEST_HEADER) {
+        if (headers < 0 || headers > rest() / BatchLayout.MIN_RECORD_HEADER_BYTES) {
             throw new CorruptBatchException(headers + " headers cannot be in the " + rest() + " bytes left");
         }
         for (int i = 0; i < headers; i++) {

@@ -6,10 +6,10 @@ import java.util.Optional;
 
 /**
  * The end of a producer's transaction in a partition: a control batch with one record, as Kafka writes it (KIP-98). Its
- * key is version 2, type 2; its value version 2, coordinator epoch 4.
+ * key is a version and a type, 2 bytes each. Its value is a version of 2 bytes and a coordinator epoch of 4.
  *
- * <p>Kafka's clients ignore the headers of this record. Ours has one, {@value #HEADER}, which says where the transaction
- * began. So a log alone is enough to rebuild its index of aborted transactions.
+ * <p>Kafka's clients ignore the headers of this record. Ours has one, {@value #HEADER}, which says where the
+ * transaction began. So a log alone is enough to rebuild its index of aborted transactions.
  *
  * <p>Immutable.
  *

@@ -30,10 +30,10 @@ final class ZstdCompression extends Compression {
     /** In one step, which is faster than a stream for the small batches of producers. */
     @Override
     void compress(byte[] source, int begin, int end, BoundedOutput target) {
-        int most = (int) Zstd.compressBound(end - begin);
-        target.reserve(most);
-        long written =
-                Zstd.compressByteArray(target.array(), target.size(), most, source, begin, end - begin, DEFAULT_LEVEL);
+        int maxSize = (int) Zstd.compressBound(end - begin);
+        target.reserve(maxSize);
+        long written = Zstd.compressByteArray(
+                target.array(), target.size(), maxSize, source, begin, end - begin, DEFAULT_LEVEL);
         if (Zstd.isError(written)) {
             throw new IllegalStateException("zstd: " + Zstd.getErrorName(written));
         }
@@ -42,10 +42,10 @@ final class ZstdCompression extends Compression {
 
     @Override
     void compressBest(byte[] source, int begin, int end, BoundedOutput target) {
-        int most = (int) Zstd.compressBound(end - begin);
-        target.reserve(most);
+        int maxSize = (int) Zstd.compressBound(end - begin);
+        target.reserve(maxSize);
         try (ZstdCompressCtx zstd = new ZstdCompressCtx().setLevel(BEST_LEVEL).setLong(WHOLE_BATCH_WINDOW_LOG)) {
-            target.advance(zstd.compressByteArray(target.array(), target.size(), most, source, begin, end - begin));
+            target.advance(zstd.compressByteArray(target.array(), target.size(), maxSize, source, begin, end - begin));
         }
     }
 

@@ -13,7 +13,7 @@ class FileTreeTest {
     private Path folder;
 
     @Test
-    void allThatIsInItGoesAndWhatIsBesideStays() throws IOException {
+    void theTreeIsDeletedAndItsSiblingsStay() throws IOException {
         Files.createDirectories(folder.resolve("tree/deep/deeper"));
         Files.writeString(folder.resolve("tree/deep/file"), "x");
         Files.writeString(folder.resolve("beside"), "mine");
@@ -25,7 +25,7 @@ class FileTreeTest {
     }
 
     @Test
-    void whatALinkLeadsToStays() throws IOException {
+    void linksAreNotFollowed() throws IOException {
         Files.createDirectories(folder.resolve("tree"));
         Files.createDirectories(folder.resolve("elsewhere"));
         Files.writeString(folder.resolve("elsewhere/file"), "mine");
@@ -38,7 +38,7 @@ class FileTreeTest {
     }
 
     @Test
-    void whatIsNotThereNeedsNoDeleting() throws IOException {
+    void aMissingPathIsIgnored() throws IOException {
         FileTree.delete(folder.resolve("nothing"));
 
         assertThat(folder).isEmptyDirectory();

@@ -7,7 +7,7 @@ import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
 
-/** Bytes that were valid, and then went through a disk, a network or hands that meant harm. */
+/** Generates corrupted copies of valid bytes, as a disk, a network or an attacker would. */
 public final class Garbled {
     private Garbled() {}
 
@@ -16,7 +16,7 @@ public final class Garbled {
         return Combinators.combine(valid, damages()).as((bytes, damages) -> damages.apply(bytes));
     }
 
-    /** The damages alone, for bytes that are known only later. They leave what they are given as it is. */
+    /** The corruptions as functions, for bytes that are known only later. They do not modify their input. */
     public static Arbitrary<UnaryOperator<byte[]>> damages() {
         return damage().list().ofMinSize(1).ofMaxSize(4).map(damages -> bytes -> {
             byte[] garbled = bytes.clone();

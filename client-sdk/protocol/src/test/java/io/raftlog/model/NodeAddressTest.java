@@ -19,7 +19,7 @@ class NodeAddressTest {
         "[::1]:9092, ::1, 9092",
         "[fe80::1%eth0]:0, fe80::1%eth0, 0",
     })
-    void whatIsPrintedIsParsed(String text, String host, int port) {
+    void anAddressRoundTrips(String text, String host, int port) {
         NodeAddress address = NodeAddress.parse(text);
 
         assertThat(address).isEqualTo(new NodeAddress(host, port));
@@ -45,7 +45,7 @@ class NodeAddressTest {
                 "host:+1",
                 "http://host:9092"
             })
-    void whatIsNoAddressIsRefusedByName(String text) {
+    void anInvalidAddressIsRejectedByName(String text) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> NodeAddress.parse(text))
                 .withMessageContaining("\"" + text + "\"");
@@ -66,7 +66,7 @@ class NodeAddressTest {
                 "[::ffff:10.0.0.7]:9401",
                 "[fe80::1%eth0]:9401",
             })
-    void whatCanBeDialedIsLeftAsItIs(String text) {
+    void aDialableAddressIsAccepted(String text) {
         NodeAddress address = NodeAddress.parse(text);
 
         assertThat(address.requireDialable()).isSameAs(address);
@@ -107,7 +107,7 @@ class NodeAddressTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"1::2::3", ":::", "::1%", "host:", "[::1]"})
-    void norOneThatLooksLikeIpv6AndIsNot(String host) {
+    void anInvalidIpv6AddressIsRefused(String host) {
         assertThatIllegalArgumentException()
                 .isThrownBy(new NodeAddress(host, 9401)::requireDialable)
                 .withMessageContaining("to the host \"" + host + "\": it is no IPv6 address");

@@ -12,7 +12,7 @@ import net.jqwik.api.constraints.IntRange;
 class PartitionIdProperties {
 
     @Property
-    void theUuidAndThePairAreOneThing(
+    void anIdRoundTripsThroughItsUuid(
             @ForAll long high, @ForAll long low, @ForAll @IntRange(max = Integer.MAX_VALUE - 1) int partition) {
         PartitionId id = new PartitionId(PartitionId.toTopicId(new UUID(high, low)), partition);
 

@@ -18,7 +18,7 @@ class PeerRoutesTest {
     }
 
     @Test
-    void noTextIsNoDetour() {
+    void anEmptyListMeansDirectRoutes() {
         assertThat(PeerRoutes.parse("")).isEqualTo(PeerRoutes.DIRECT);
     }
 
@@ -34,7 +34,7 @@ class PeerRoutesTest {
                 "a:1=b_c:2",
                 "a:0=b:2"
             })
-    void whatIsNoListOfDetoursIsRefused(String text) {
+    void anInvalidListIsRefused(String text) {
         assertThatThrownBy(() -> PeerRoutes.parse(text)).isInstanceOf(IllegalArgumentException.class);
     }
 }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class BatchHeaderTest {
     @Test
-    void aHeaderAloneSaysWhatTheWholeBatchSays() {
+    void aHeaderAloneMatchesTheWholeBatch() {
         ByteBuffer bytes = twoRecordsAt(1_000);
         RecordBatch batch = RecordBatch.of(bytes);
 

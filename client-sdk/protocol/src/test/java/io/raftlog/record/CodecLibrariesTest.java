@@ -44,13 +44,13 @@ class CodecLibrariesTest {
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
 
-        List<String> told = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
+        List<String> printed = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
                 .lines()
                 .distinct()
                 .toList();
 
         assertThat(process.waitFor()).isZero();
-        assertThat(told)
+        assertThat(printed)
                 .containsExactly("none works", "gzip works", "snappy is refused", "lz4 works", "zstd is refused");
     }
 }

@@ -62,7 +62,7 @@ class ForeignStreamTest {
     }
 
     @Test
-    void anLz4FrameHeaderIsCheckedBeforeItIsBelieved() {
+    void anLz4FrameHeaderIsValidated() {
         assertCorrupt(CompressionCodec.LZ4, changed(0, 0x05), "magic is missing");
         assertCorrupt(CompressionCodec.LZ4, changed(4, 0xA0), "flags 0xa0");
         assertCorrupt(CompressionCodec.LZ4, changed(4, 0x61), "flags 0x61");
@@ -88,7 +88,7 @@ class ForeignStreamTest {
     }
 
     @Test
-    void aCutGzipStreamIsCalledThat() {
+    void aTruncatedGzipStreamIsReported() {
         byte[] stream = compress(CompressionCodec.GZIP);
         byte[] withExtraField = Arrays.copyOf(stream, 11);
         withExtraField[3] = 4;
@@ -111,7 +111,7 @@ class ForeignStreamTest {
 
     @ParameterizedTest
     @ValueSource(ints = {-1, Integer.MAX_VALUE, 1_000_000, 0})
-    void aSnappyBlockLengthIsNotBelieved(int length) {
+    void aSnappyBlockLengthIsValidated(int length) {
         byte[] stream = compress(CompressionCodec.SNAPPY);
         ByteBuffer.wrap(stream).putInt(16, length);
 

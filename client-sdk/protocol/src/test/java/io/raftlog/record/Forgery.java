@@ -4,7 +4,7 @@ import io.raftlog.protocol.Refusal;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** Batches that no builder makes, with length and CRC put right, so that what lies behind those is put to the test. */
+/** Builds invalid batches with a correct length and CRC, so that the checks after those are exercised. */
 final class Forgery {
     /** A copy that may be written to. */
     static ByteBuffer copy(ByteBuffer batch) {
@@ -13,7 +13,7 @@ final class Forgery {
 
     /** Sets length and CRC in place. */
     static ByteBuffer sealed(ByteBuffer batch) {
-        batch.putInt(BatchLayout.LENGTH, batch.limit() - BatchLayout.BEFORE_LENGTH_COUNTS);
+        batch.putInt(BatchLayout.LENGTH, batch.limit() - BatchLayout.LOG_OVERHEAD);
         return batch.putInt(BatchLayout.CRC, BatchLayout.crcOf(batch, batch.limit()));
     }
 

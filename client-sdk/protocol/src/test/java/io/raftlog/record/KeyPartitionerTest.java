@@ -24,7 +24,7 @@ class KeyPartitionerTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, -1})
-    void withoutPartitionsThereIsNoAnswer(int count) {
+    void thePartitionCountMustBePositive(int count) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> KeyPartitioner.partitionFor(new byte[] {1}, count))
                 .withMessageContaining(String.valueOf(count));

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RecordBatchBuilderTest {
 
     @Test
-    void aFullBatchTakesNoMoreAndStaysAsItWas() {
+    void aFullBatchRejectsARecordAndIsUnchanged() {
         RecordBatchBuilder builder = new RecordBatchBuilder(CompressionCodec.NONE, 200);
         List<SampleRecord> taken = new ArrayList<>();
         SampleRecord record = SampleRecord.of("key", "thirty bytes or so of some value");
@@ -35,17 +35,17 @@ class RecordBatchBuilderTest {
 
     @ParameterizedTest
     @EnumSource
-    void whatWasInAnArrayBeforeDoesNotShow(CompressionCodec codec) {
+    void aReusedArrayLeaksNoOldBytes(CompressionCodec codec) {
         ByteArrays used = new ByteArrays() {
             @Override
             public byte[] take(int length) {
                 byte[] array = new byte[length];
-                giveBack(array);
+                release(array);
                 return array;
             }
 
             @Override
-            public void giveBack(byte[] array) {
+            public void release(byte[] array) {
                 Arrays.fill(array, (byte) -1);
             }
         };
@@ -136,7 +136,7 @@ class RecordBatchBuilderTest {
     }
 
     @Test
-    void aBuiltBatchTakesNoMore() {
+    void aBuiltBatchRejectsFurtherRecords() {
         RecordBatchBuilder builder = new RecordBatchBuilder(CompressionCodec.NONE, 1000);
         SampleRecord.of("a", "b").appendTo(builder);
         builder.build(-1, (short) -1, -1);
@@ -164,7 +164,7 @@ class RecordBatchBuilderTest {
 
     @ParameterizedTest
     @EnumSource(CompressionCodec.class)
-    void whatDoesNotCompressIsStoredPlain(CompressionCodec codec) {
+    void incompressibleRecordsAreStoredUncompressed(CompressionCodec codec) {
         byte[] noise = new byte[1000];
         new Random(1).nextBytes(noise);
         SampleRecord record = new SampleRecord(1, null, ByteBuffer.wrap(noise), List.of());
@@ -203,7 +203,7 @@ class RecordBatchBuilderTest {
     }
 
     @Test
-    void theUpperBoundIsOne() {
+    void theUpperBoundHolds() {
         SampleRecord record = new SampleRecord(
                 Long.MAX_VALUE,
                 SampleRecord.bytes("key"),

@@ -15,7 +15,7 @@ import net.jqwik.api.domains.Domain;
 import net.jqwik.api.domains.DomainContext;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
 
-/** What is left of a batch after records were taken out is what a list would hold, and Kafka reads it as we do. */
+/** A filtered batch has the same records as a filtered list, and Kafka reads it as we do. */
 @Domain(SampleDomain.class)
 @Domain(DomainContext.Global.class)
 class RecordBatchFilterProperties {
@@ -23,7 +23,7 @@ class RecordBatchFilterProperties {
     private static final long BASE_OFFSET = 700;
 
     @Property(tries = 400)
-    void whatIsLeftKeepsItsOffsetsAndContent(@ForAll SampleBatch sample, @ForAll long seed) {
+    void retainedRecordsKeepTheirOffsetsAndContent(@ForAll SampleBatch sample, @ForAll long seed) {
         RecordBatch batch = placed(sample);
         BitSet kept = chosen(seed, sample.records().size());
 
@@ -58,7 +58,7 @@ class RecordBatchFilterProperties {
     }
 
     @Property(tries = 400)
-    void aKeptTombstoneAndNothingElseBringsADeleteHorizonThatStays(@ForAll SampleBatch sample, @ForAll long seed) {
+    void onlyARetainedTombstoneSetsADeleteHorizonWhichNeverMoves(@ForAll SampleBatch sample, @ForAll long seed) {
         RecordBatch batch = placed(sample);
         BitSet kept = chosen(seed, sample.records().size());
         boolean tombstones = kept.stream()

@@ -17,7 +17,7 @@ import net.jqwik.api.domains.DomainContext;
 class RecordBatchProperties {
 
     @Property(tries = 300)
-    void whatIsWrittenIsRead(@ForAll SampleBatch sample) {
+    void aBatchRoundTrips(@ForAll SampleBatch sample) {
         RecordBatch batch = RecordBatch.of(sample.encode());
 
         assertThat(SampleBatch.decode(batch)).isEqualTo(sample.records());

@@ -200,14 +200,14 @@ class RecordBatchTest {
     }
 
     @Test
-    void nobodyCanWriteToAHeadersValue() {
+    void aHeaderValueIsReadOnly() {
         RecordHeader header = new RecordHeader("h", ByteBuffer.wrap(new byte[3]));
 
         assertThat(requireNonNull(header.value()).isReadOnly()).isTrue();
     }
 
     @Test
-    void nobodyCanWriteToABatchThroughItsViews() {
+    void allViewsOfABatchAreReadOnly() {
         SampleRecord sample = new SampleRecord(
                 1,
                 SampleRecord.bytes("k"),
@@ -255,7 +255,7 @@ class RecordBatchTest {
     }
 
     @Test
-    void whatIsNoBatchIsRefusedByWhatIsWrong() {
+    void anInvalidHeaderIsRejectedWithTheReason() {
         assertRefused(b -> b.put(BatchLayout.MAGIC, (byte) 1), "magic 1");
         assertRefused(b -> b.putInt(BatchLayout.LENGTH, 7), "length field 7");
         assertRefused(b -> b.putShort(BatchLayout.ATTRIBUTES, (short) 6), "codec 6");

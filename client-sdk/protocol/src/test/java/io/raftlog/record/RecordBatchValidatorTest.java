@@ -24,7 +24,7 @@ class RecordBatchValidatorTest {
 
     @ParameterizedTest
     @EnumSource(CompressionCodec.class)
-    void aBatchAsBuiltIsTaken(CompressionCodec codec) {
+    void aBuiltBatchIsAccepted(CompressionCodec codec) {
         ByteBuffer batch = SampleBatch.compressible(codec).encode();
 
         assertThat(stored(batch, RULES).buffer()).isEqualTo(batch);
@@ -209,7 +209,7 @@ class RecordBatchValidatorTest {
     }
 
     @Test
-    void aRecordOfNothingIsTaken() {
+    void anEmptyRecordIsAccepted() {
         assertThat(check(batchOfOne("12, 0, 0, 0, 1, 1, 0"))).isEmpty();
     }
 

@@ -46,7 +46,7 @@ class RecordBatchesTest {
     }
 
     @Test
-    void theyAreReadFromTheBuffersPositionAndMoreThanOnce() {
+    void batchesAreReadFromTheBuffersPositionRepeatably() {
         ByteBuffer batch = SampleBatch.compressible(CompressionCodec.NONE).encode();
         ByteBuffer bytes = ByteBuffer.allocate(5 + 2 * batch.remaining())
                 .position(5)

@@ -11,7 +11,7 @@ import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 class SequencesProperties {
 
     @Property
-    void theyWrapAsKafkasDo(@ForAll @IntRange int sequence, @ForAll @IntRange int records) {
+    void sequencesWrapAsInKafka(@ForAll @IntRange int sequence, @ForAll @IntRange int records) {
         assertThat(Sequences.plus(sequence, records))
                 .isEqualTo(DefaultRecordBatch.incrementSequence(sequence, records));
     }

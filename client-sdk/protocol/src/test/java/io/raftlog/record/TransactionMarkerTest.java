@@ -44,7 +44,7 @@ class TransactionMarkerTest {
     }
 
     @Test
-    void aControlBatchWithoutItIsNotTakenForAMarker() {
+    void aControlBatchWithoutOurHeaderIsNoMarker() {
         ByteBuffer foreign = MemoryRecords.withEndTransactionMarker(
                         7, (short) 0, new EndTransactionMarker(ControlRecordType.ABORT, 0))
                 .buffer();

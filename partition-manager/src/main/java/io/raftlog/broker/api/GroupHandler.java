@@ -131,8 +131,8 @@ public final class GroupHandler {
                         || !request.getInstanceId().isEmpty(),
                 "only a member with an instance id can leave temporarily");
         require(
-                Math.max(request.getInstanceId().length(), request.getClientId().length()) <= Names.MOST_CHARACTERS,
-                "an instance id or client id is longer than " + Names.MOST_CHARACTERS + " characters");
+                Math.max(request.getInstanceId().length(), request.getClientId().length()) <= Names.MAX_LENGTH,
+                "an instance id or client id is longer than " + Names.MAX_LENGTH + " characters");
     }
 
     private static void require(boolean condition, String message) {

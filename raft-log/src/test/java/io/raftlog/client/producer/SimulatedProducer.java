@@ -28,7 +28,7 @@ public final class SimulatedProducer {
 
         private Sent(ProducerBatch batch) {
             this.batch = batch;
-            this.attempt = batch.attempt();
+            this.attempt = batch.attempts;
             this.bytes = batch.encode();
         }
 
@@ -100,7 +100,7 @@ public final class SimulatedProducer {
     }
 
     public void loseWire() {
-        lane.loseWire();
+        lane.onDisconnect();
     }
 
     public void expire(long now) {

@@ -8,7 +8,7 @@ public final class GroupBugs {
 
     /** Commits offsets of unfinished records. */
     @SuppressWarnings("NonApiType") // It takes the place of a call of that very class.
-    public static boolean nothingInHand(TreeSet<?> inHand) {
+    public static boolean nothingInFlight(TreeSet<?> inFlight) {
         return true;
     }
 }

@@ -10,7 +10,7 @@ public final class LaneBugs {
 
     /** Gives a new identity to a batch that may have been appended. */
     public static @Nullable ProducerIdentity noneIfDoubtful(ProducerBatch batch) {
-        return batch.isDoubtful() ? null : batch.identity;
+        return batch.isInDoubt() ? null : batch.identity;
     }
 
     /** Reports an unknown outcome as "did not happen". */

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Describes and changes the cluster. Futures fail with {@link RefusedException} if nothing was changed. A change fails
- * with {@link OutcomeUnknownException} if there was no answer: it may have been made.
+ * with {@link OutcomeUnknownException} if there was no response: it may have been made.
  *
  * <p>Thread-safe.
  */
@@ -48,13 +48,13 @@ public interface Admin {
      */
     CompletableFuture<CompactionReport> compactNow(String topic);
 
-    /** All topics, by name. Asks only the metadata, not the partition leaders. */
+    /** All topics, by name. Reads only the metadata, without calls to the partition leaders. */
     CompletableFuture<List<Topic>> listTopics();
 
     /** One topic, including offsets, sizes and followers as reported by the partition leaders. */
     CompletableFuture<TopicDescription> describeTopic(String name);
 
-    /** The status of every node. A node that does not answer within a few seconds is reported as unreachable. */
+    /** The status of every node. A node that does not respond within a few seconds is reported as unreachable. */
     CompletableFuture<ClusterDescription> describeCluster();
 
     /** The status of one node of the cluster. */
@@ -88,20 +88,20 @@ public interface Admin {
     CompletableFuture<List<TransactionListing>> listTransactions();
 
     /**
-     * Aborts the open transaction with this id: readers need not wait for it any longer, and its producer is refused from
-     * then on.
+     * Aborts the open transaction with this id: readers need not wait for it any longer, and its producer is refused
+     * from then on.
      */
     CompletableFuture<Void> abortTransaction(String id);
 
     /**
-     * Raises the cluster's level to the highest one that every node can do, and completes with it. Refused if a node
-     * cannot do more, or is not heard. No node can go back to an older version after that.
+     * Raises the cluster's level to the highest one that every node supports, and completes with it. Refused if a node
+     * supports no higher level, or is unreachable. No node can be downgraded afterwards.
      */
     CompletableFuture<Integer> raiseLevel();
 
     /** The nodes, the replicas that they hold, and changes of both. */
     Placement placement();
 
-    /** Partitions as they are, for backups. */
+    /** Raw access to partitions, for backup and restore. */
     Copies copies();
 }

@@ -22,8 +22,8 @@ public record ClusterDescription(String clusterId, OptionalInt metadataLeader, L
      * One node.
      *
      * @param address for clients; if the node has not joined yet, the one for other nodes
-     * @param status empty if the node did not answer in time
-     * @param unreachable why it did not answer; empty if it did
+     * @param status empty if the node did not respond in time
+     * @param unreachable why it did not respond; empty if it did
      */
     public record Node(int nodeId, NodeAddress address, Optional<NodeStatus> status, String unreachable) {
         public boolean reachable() {

@@ -10,7 +10,7 @@ import java.util.Map;
  * <p>Immutable.
  *
  * @param replicas ordered by partition, then node
- * @param silentNodes the nodes that did not answer, with the reason
+ * @param silentNodes the nodes that did not respond, with the reason
  */
 public record CompactionReport(List<Replica> replicas, Map<Integer, String> silentNodes) {
     /**
@@ -20,7 +20,7 @@ public record CompactionReport(List<Replica> replicas, Map<Integer, String> sile
      * @param touchableOffset records from here on cannot be compacted yet, because the Raft log still refers to their
      *     bytes
      * @param highWatermark the end of the committed records, exclusive
-     * @param asked whether {@link Admin#compactNow} was called and is not finished here
+     * @param requested whether {@link Admin#compactNow} was called and is not finished here
      * @param working whether some of that can be compacted now; if not, it continues by itself once the Raft log is
      *     purged
      */
@@ -30,7 +30,7 @@ public record CompactionReport(List<Replica> replicas, Map<Integer, String> sile
             long firstDirtyOffset,
             long touchableOffset,
             long highWatermark,
-            boolean asked,
+            boolean requested,
             boolean working) {}
 
     public CompactionReport {
@@ -39,16 +39,16 @@ public record CompactionReport(List<Replica> replicas, Map<Integer, String> sile
     }
 
     /**
-     * Whether every node answered, and none has unfinished work from {@link Admin#compactNow}. A node that was
+     * Whether every node responded, and none has unfinished work from {@link Admin#compactNow}. A node that was
      * restarted since has forgotten the request; see {@link #reaches}.
      */
     public boolean done() {
-        return silentNodes.isEmpty() && replicas.stream().noneMatch(Replica::asked);
+        return silentNodes.isEmpty() && replicas.stream().noneMatch(Replica::requested);
     }
 
     /**
      * Whether every replica is compacted up to the end that its partition had in an earlier report. Also detects nodes
-     * that were restarted, or did not answer, after {@link Admin#compactNow}: these count as {@link #done}.
+     * that were restarted, or did not respond, after {@link Admin#compactNow}: these count as {@link #done}.
      */
     public boolean reaches(CompactionReport earlier) {
         Map<Integer, Long> ends = new HashMap<>();

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads and writes partitions as they are, to back up a cluster and to restore it: records keep their offsets and
+ * Reads and writes raw record batches, to back up a cluster and to restore it: records keep their offsets and
  * timestamps. Futures fail with {@link RefusedException} if a request was refused.
  *
  * <p>Thread-safe.
@@ -27,9 +27,9 @@ public interface Copies {
     CompletableFuture<Long> endOffset(PartitionId partition);
 
     /**
-     * Whole record batches in Kafka's format, the first of which contains the offset. Waits half a second for records if
-     * there are none, then completes without any. Records of aborted transactions are left out; those of open ones, and
-     * all behind them, are read once the transaction has ended.
+     * Whole record batches in Kafka's format, the first of which contains the offset. Waits half a second for records
+     * if there are none, then completes without any. Records of aborted transactions are left out; those of open ones,
+     * and all later ones, are read once the transaction has ended.
      */
     CompletableFuture<ByteBuffer> read(PartitionId partition, long offset);
 
@@ -37,9 +37,9 @@ public interface Copies {
     CompletableFuture<Long> newProducerId();
 
     /**
-     * Appends record batches that were {@linkplain #read read} elsewhere. They take as many offsets as they did there, and
-     * keep their timestamps whatever the topic's settings are. All must be written by one producer with a {@linkplain
-     * #newProducerId new id}, in sequence, one request after the other: then a repetition appends nothing twice.
+     * Appends record batches that were {@linkplain #read read} elsewhere. They take as many offsets as they did there,
+     * and keep their timestamps whatever the topic's settings are. All must be written by one producer with a
+     * {@linkplain #newProducerId new id}, in sequence, one request at a time. Retries are then idempotent.
      *
      * @param batches 1 to 1000, with 16 MiB at most
      * @return the offset after the last batch
@@ -50,8 +50,8 @@ public interface Copies {
     CompletableFuture<List<CommittedOffset>> offsets(String groupId);
 
     /**
-     * Commits offsets for a group that has no members, and creates the group if necessary. They may lie beyond the end of
-     * their partitions, as those of Kafka clients may. All or some may be refused.
+     * Commits offsets for a group that has no members, and creates the group if necessary. They may lie beyond the end
+     * of their partitions, as those of Kafka clients may. All or some may be refused.
      */
     CompletableFuture<Void> commit(String groupId, List<CommittedOffset> offsets);
 

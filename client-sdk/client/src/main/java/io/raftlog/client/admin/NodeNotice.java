@@ -8,6 +8,6 @@ import io.raftlog.protocol.ErrorCode;
  * <p>Immutable.
  *
  * @param hint what to do next, if possible a command; may be empty
- * @param over whether the problem is in the past and needs no action
+ * @param over whether the problem is resolved and needs no action
  */
 public record NodeNotice(ErrorCode code, String message, String hint, boolean over) {}

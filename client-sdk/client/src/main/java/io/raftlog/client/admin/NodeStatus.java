@@ -15,9 +15,9 @@ import java.util.OptionalInt;
  * @param peers how it sees the other nodes
  * @param quarantined replicas that it holds but does not open
  * @param clusterLevel the level of the cluster, as far as this node knows: which formats the nodes write
- * @param newestLevel the highest level that this node can do
- * @param maxHeapBytes most memory that its Java heap may take; 0 if it does not say
- * @param javaVersion such as 17.0.15; empty if it does not say
+ * @param newestLevel the highest level that this node supports
+ * @param maxHeapBytes the maximum size of its Java heap
+ * @param javaVersion such as 17.0.15
  */
 public record NodeStatus(
         int nodeId,

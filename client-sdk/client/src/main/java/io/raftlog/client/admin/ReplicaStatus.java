@@ -40,7 +40,7 @@ public record ReplicaStatus(
      * Another replica, as its leader sees it.
      *
      * @param entriesBehind in entries of the Raft log, not records
-     * @param lastContact the time since the leader last heard from it
+     * @param lastContact the time since its last response to the leader
      */
     public record Follower(int nodeId, long entriesBehind, Duration lastContact) {}
 }

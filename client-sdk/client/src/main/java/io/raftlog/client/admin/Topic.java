@@ -17,7 +17,7 @@ import java.util.UUID;
  * @param id a topic that is deleted and created again gets a new one
  * @param configs the values set for this topic, by name
  * @param effectiveConfigs the values in effect, including defaults, by name
- * @param createdAt by the clock of the node that took the request; empty if the node that answered does not say
+ * @param createdAt by the clock of the node that handled the request; empty if it is unknown
  */
 public record Topic(
         String name,
@@ -36,7 +36,7 @@ public record Topic(
     /**
      * One partition.
      *
-     * @param leader node id; empty if the node that answered knows none
+     * @param leader node id; empty if the responding node knows none
      * @param leaderEpoch the leader's Raft term; grows with every election
      * @param replicas node ids, the preferred leader first
      */

@@ -18,12 +18,12 @@ public record TopicDescription(Topic topic, List<Partition> partitions) {
         partitions = List.copyOf(partitions);
     }
 
-    /** The number of records in all partitions; empty if a leader did not answer. */
+    /** The number of records in all partitions; empty if a leader did not respond. */
     public OptionalLong records() {
         return sum(status -> status.highWatermark() - status.logStartOffset());
     }
 
-    /** The size on disk of one replica of each partition; empty if a leader did not answer. */
+    /** The size on disk of one replica of each partition; empty if a leader did not respond. */
     public OptionalLong sizeBytes() {
         return sum(ReplicaStatus::sizeBytes);
     }
@@ -41,7 +41,7 @@ public record TopicDescription(Topic topic, List<Partition> partitions) {
     /**
      * One partition.
      *
-     * @param leaderStatus empty if there is no leader, or it did not answer in time
+     * @param leaderStatus empty if there is no leader, or it did not respond in time
      * @param quarantined the nodes whose replica is quarantined, with the reason
      */
     public record Partition(

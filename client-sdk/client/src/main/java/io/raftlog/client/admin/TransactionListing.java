@@ -11,7 +11,7 @@ import java.util.Optional;
  * <p>Immutable.
  *
  * @param id the transactional id of its producer
- * @param member whose transaction it is; empty for a Kafka producer's
+ * @param member the group member that owns it; empty for a Kafka producer
  * @param age the time since it began
  * @param timeout it is aborted at this age, unless it is committed before
  * @param partitions that it writes to; once it is decided, those where readers still wait

@@ -12,9 +12,9 @@ import java.util.List;
  *
  * <p>Immutable.
  *
- * @param flaw what is wrong after the valid batches; empty if nothing is
+ * @param violation what is wrong after the valid batches; empty if nothing is
  */
-record BatchCheck(List<RecordBatch> batches, long nextOffset, String flaw) {
+record BatchCheck(List<RecordBatch> batches, long nextOffset, String violation) {
     /** @param gapsAllowed whether compaction may have removed records */
     static BatchCheck of(ByteBuffer bytes, long offset, boolean gapsAllowed) {
         List<RecordBatch> good = new ArrayList<>();
@@ -24,9 +24,9 @@ record BatchCheck(List<RecordBatch> batches, long nextOffset, String flaw) {
                 if (batch.lastOffset() < next && good.isEmpty()) {
                     continue;
                 }
-                String flaw = flaw(batch, next, good.isEmpty(), gapsAllowed);
-                if (!flaw.isEmpty()) {
-                    return new BatchCheck(good, next, flaw);
+                String violation = violation(batch, next, good.isEmpty(), gapsAllowed);
+                if (!violation.isEmpty()) {
+                    return new BatchCheck(good, next, violation);
                 }
                 good.add(batch);
                 next = batch.nextOffset();
@@ -37,7 +37,7 @@ record BatchCheck(List<RecordBatch> batches, long nextOffset, String flaw) {
         }
     }
 
-    private static String flaw(RecordBatch batch, long next, boolean first, boolean gapsAllowed) {
+    private static String violation(RecordBatch batch, long next, boolean first, boolean gapsAllowed) {
         if (!batch.crcMatches()) {
             return batch + " does not match its CRC";
         }

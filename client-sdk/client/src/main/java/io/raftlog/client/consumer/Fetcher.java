@@ -2,15 +2,18 @@ package io.raftlog.client.consumer;
 
 import io.raftlog.client.routing.CachedTopic;
 import io.raftlog.client.routing.CallFailedException;
+import io.raftlog.client.routing.ClientWire;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.EventLoop;
 import io.raftlog.client.routing.Failure;
-import io.raftlog.client.routing.FetchCall;
-import io.raftlog.client.routing.Fetched;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.FetchPartition;
+import io.raftlog.protocol.v1.FetchRequest;
+import io.raftlog.protocol.v1.FetchedPartition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -35,31 +38,32 @@ import org.slf4j.LoggerFactory;
  */
 public final class Fetcher implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Fetcher.class);
-    private static final AtomicInteger NUMBERS = new AtomicInteger();
+    private static final AtomicInteger THREAD_IDS = new AtomicInteger();
 
-    private static final int FETCHES_PER_NODE = 2;
+    private static final int MAX_FETCHES_PER_NODE = 2;
 
-    /** Nodes refuse more. */
-    private static final int PARTITIONS_PER_FETCH = 1000;
+    /** The limit that nodes enforce. */
+    private static final int MAX_PARTITIONS_PER_FETCH = 1000;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(1);
-    private static final long NO_REPLICAS_PAUSE_NANOS = Duration.ofMillis(50).toNanos();
+    private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(1);
+    private static final long NO_REPLICAS_BACKOFF_NANOS = Duration.ofMillis(50).toNanos();
 
     private final ClusterRouter router;
     private final FetchSettings settings;
-    private final EventLoop loop = new EventLoop("raftlog-consumer-" + NUMBERS.incrementAndGet());
-    private final BlockingQueue<FetchedData> arrivals = new LinkedBlockingQueue<>();
+    private final EventLoop loop;
+    private final BlockingQueue<FetchEvent> events = new LinkedBlockingQueue<>();
 
     // Confined to the loop. In the order of the next fetch: partitions that were served go to the end.
     private final Map<TopicPartition, PartitionFetch> partitions = new LinkedHashMap<>();
-    private final Map<NodeAddress, List<NodeFetch>> underWay = new HashMap<>();
-    private final Set<NodeAddress> troubled = new HashSet<>();
+    private final Map<NodeAddress, List<NodeFetch>> inFlight = new HashMap<>();
+    private final Set<NodeAddress> failingNodes = new HashSet<>();
     private long bufferedBytes;
     private int timeouts;
 
     public Fetcher(ClusterRouter router, FetchSettings settings) {
         this.router = router;
         this.settings = settings;
+        this.loop = new EventLoop("raftlog-consumer-" + THREAD_IDS.incrementAndGet(), router.clock());
     }
 
     /** Fetches this partition from {@code offset} on. What was fetched of it before is discarded. */
@@ -73,7 +77,8 @@ public final class Fetcher implements AutoCloseable {
                             topic,
                             generation,
                             offset,
-                            router.searchLeader(topic.partitionId(partition.partition()))));
+                            router.searchLeader(topic.partitionId(partition.partition())),
+                            router.clock().nanoTime()));
             fetchDue();
         });
     }
@@ -94,19 +99,19 @@ public final class Fetcher implements AutoCloseable {
         });
     }
 
-    /** The next arrival; null if there is none within the timeout. */
-    public @Nullable FetchedData next(Duration timeout) throws InterruptedException {
-        return arrivals.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    /** The next event; null if there is none within the timeout. */
+    public @Nullable FetchEvent next(Duration timeout) throws InterruptedException {
+        return events.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     public void wakeup() {
-        arrivals.add(new FetchedData.Wakeup());
+        events.add(new FetchEvent.Wakeup());
     }
 
     @Override
     public void close() {
         loop.execute(() -> {
-            underWay.values().stream().flatMap(List::stream).toList().forEach(NodeFetch::cancel);
+            inFlight.values().stream().flatMap(List::stream).toList().forEach(NodeFetch::cancel);
             loop.stop();
         });
     }
@@ -124,7 +129,7 @@ public final class Fetcher implements AutoCloseable {
         if (bufferedBytes > settings.totalBytes() / 2) {
             return;
         }
-        long now = System.nanoTime();
+        long now = router.clock().nanoTime();
         Map<NodeAddress, List<PartitionFetch>> due = new LinkedHashMap<>();
         for (PartitionFetch partition : partitions.values()) {
             if (partition.isDue(now, settings.partitionBytes())) {
@@ -133,7 +138,7 @@ public final class Fetcher implements AutoCloseable {
                     due.computeIfAbsent(leader.get(), node -> new ArrayList<>()).add(partition);
                 } else {
                     router.metadata().refreshSoon();
-                    retryLater(partition, NO_REPLICAS_PAUSE_NANOS);
+                    retryLater(partition, NO_REPLICAS_BACKOFF_NANOS);
                 }
             }
         }
@@ -141,33 +146,34 @@ public final class Fetcher implements AutoCloseable {
     }
 
     private void fetch(NodeAddress node, List<PartitionFetch> due) {
-        List<NodeFetch> others = underWay.computeIfAbsent(node, absent -> new ArrayList<>());
-        List<PartitionFetch> all = new ArrayList<>(due.subList(0, Math.min(due.size(), PARTITIONS_PER_FETCH)));
-        if (others.size() >= FETCHES_PER_NODE) {
+        List<NodeFetch> others = inFlight.computeIfAbsent(node, absent -> new ArrayList<>());
+        List<PartitionFetch> all = new ArrayList<>(due.subList(0, Math.min(due.size(), MAX_PARTITIONS_PER_FETCH)));
+        if (others.size() >= MAX_FETCHES_PER_NODE) {
             // All fetches to this node wait for new records of other partitions, perhaps for long. One of them is
             // replaced by a fetch that includes the new partitions, too.
-            NodeFetch longest = others.get(0);
-            longest.cancel();
-            longest.parts.values().stream()
+            NodeFetch oldest = others.get(0);
+            oldest.cancel();
+            oldest.parts.values().stream()
                     .filter(part -> !part.stopped)
-                    .limit(PARTITIONS_PER_FETCH - all.size())
+                    .limit(MAX_PARTITIONS_PER_FETCH - all.size())
                     .forEach(all::add);
         }
         new NodeFetch(node, all).begin();
     }
 
-    private int share() {
+    private int maxResponseBytes() {
         int nodes = Math.max(1, router.metadata().view().nodes().size());
-        return (int) Math.min(Integer.MAX_VALUE, Math.max(1, settings.totalBytes() / (2L * FETCHES_PER_NODE * nodes)));
+        return (int)
+                Math.min(Integer.MAX_VALUE, Math.max(1, settings.totalBytes() / (2L * MAX_FETCHES_PER_NODE * nodes)));
     }
 
-    private Duration deadline() {
-        Duration patience = settings.maxWait().plus(PATIENCE.multipliedBy(1L << Math.min(timeouts, 6)));
-        return patience.compareTo(router.requestTimeout()) < 0 || timeouts == 0 ? patience : router.requestTimeout();
+    private Duration fetchTimeout() {
+        Duration timeout = settings.maxWait().plus(TIMEOUT_MARGIN.multipliedBy(1L << Math.min(timeouts, 6)));
+        return timeout.compareTo(router.requestTimeout()) < 0 || timeouts == 0 ? timeout : router.requestTimeout();
     }
 
     private void retryLater(PartitionFetch partition, long nanos) {
-        partition.pause(nanos);
+        partition.notBeforeNanos = router.clock().nanoTime() + nanos;
         loop.schedule(nanos, this::fetchDue);
     }
 
@@ -176,7 +182,7 @@ public final class Fetcher implements AutoCloseable {
         private final NodeAddress node;
         private final Map<PartitionId, PartitionFetch> parts = new LinkedHashMap<>();
         private @Nullable Runnable cancellation;
-        private boolean over;
+        private boolean done;
 
         NodeFetch(NodeAddress node, List<PartitionFetch> partitions) {
             this.node = node;
@@ -184,21 +190,26 @@ public final class Fetcher implements AutoCloseable {
         }
 
         void begin() {
-            underWay.computeIfAbsent(node, absent -> new ArrayList<>()).add(this);
-            List<FetchCall.Part> asked = new ArrayList<>();
+            inFlight.computeIfAbsent(node, absent -> new ArrayList<>()).add(this);
+            FetchRequest.Builder request = FetchRequest.newBuilder()
+                    .setMaxWaitMs((int) settings.maxWait().toMillis())
+                    .setMinBytes(settings.minBytes())
+                    .setMaxBytes(maxResponseBytes());
             for (PartitionFetch part : parts.values()) {
-                part.underWay = true;
+                part.inFlight = true;
                 long room = Math.max(1, settings.partitionBytes() - part.bufferedBytes);
-                asked.add(new FetchCall.Part(part.id, part.nextOffset, (int) room));
+                request.addPartitions(FetchPartition.newBuilder()
+                        .setPartition(ClientWire.encode(part.id))
+                        .setOffset(part.nextOffset)
+                        .setMaxBytes((int) room));
             }
-            var answer = router.fetch(
-                    node, new FetchCall(settings.maxWait(), settings.minBytes(), share(), asked), deadline());
-            cancellation = () -> answer.cancel(false);
-            answer.whenComplete((fetched, thrown) -> loop.execute(() -> {
-                if (!over) {
+            var response = router.fetch(node, request.build(), fetchTimeout());
+            cancellation = () -> response.cancel(false);
+            response.whenComplete((fetched, thrown) -> loop.execute(() -> {
+                if (!done) {
                     end();
                     if (thrown == null) {
-                        answered(fetched);
+                        onResponse(fetched);
                     } else {
                         failed(CallFailedException.failureOf(thrown));
                     }
@@ -215,17 +226,17 @@ public final class Fetcher implements AutoCloseable {
         }
 
         private void end() {
-            over = true;
-            List<NodeFetch> others = underWay.get(node);
+            done = true;
+            List<NodeFetch> others = inFlight.get(node);
             if (others != null) {
                 others.remove(this);
                 if (others.isEmpty()) {
-                    underWay.remove(node);
+                    inFlight.remove(node);
                 }
             }
             for (PartitionFetch part : parts.values()) {
-                part.underWay = false;
-                // Moves to the end, because nodes fill an answer in the order of the request.
+                part.inFlight = false;
+                // Moves to the end, because nodes fill a response in the order of the request.
                 if (!part.stopped) {
                     partitions.remove(part.name);
                     partitions.put(part.name, part);
@@ -234,7 +245,7 @@ public final class Fetcher implements AutoCloseable {
         }
 
         private void failed(Failure failure) {
-            if (troubled.add(node)) {
+            if (failingNodes.add(node)) {
                 LOG.warn("cannot fetch from {}, looking for other leaders: {}", node, failure);
             }
             timeouts = failure.code() == ErrorCode.TIMED_OUT ? timeouts + 1 : 0;
@@ -244,22 +255,26 @@ public final class Fetcher implements AutoCloseable {
             }
         }
 
-        private void answered(List<Fetched> fetched) {
+        private void onResponse(Map<PartitionId, FetchedPartition> fetched) {
             timeouts = 0;
-            for (Fetched part : fetched) {
-                PartitionFetch partition = parts.get(part.partition());
-                if (partition != null && !partition.stopped) {
-                    part.failure()
-                            .ifPresentOrElse(
-                                    failure -> refused(partition, part, failure), () -> records(partition, part));
+            fetched.forEach((id, part) -> {
+                PartitionFetch partition = parts.get(id);
+                if (partition == null || partition.stopped) {
+                    return;
                 }
-            }
+                if (part.hasError()) {
+                    refused(partition, part, ClientWire.decode(part.getError()));
+                } else {
+                    records(partition, part);
+                }
+            });
         }
 
-        private void records(PartitionFetch partition, Fetched part) {
+        private void records(PartitionFetch partition, FetchedPartition part) {
             partition.search.succeeded(node);
-            troubled.remove(node);
-            BatchCheck checked = BatchCheck.of(part.batches(), partition.nextOffset, partition.gapsAllowed);
+            failingNodes.remove(node);
+            BatchCheck checked = BatchCheck.of(
+                    ByteStrings.arrayBacked(part.getBatches()), partition.nextOffset, partition.gapsAllowed);
             if (!checked.batches().isEmpty()) {
                 long bytes = checked.batches().stream()
                         .mapToLong(batch -> batch.sizeInBytes())
@@ -267,53 +282,53 @@ public final class Fetcher implements AutoCloseable {
                 partition.bufferedBytes += bytes;
                 bufferedBytes += bytes;
                 partition.nextOffset = checked.nextOffset();
-                arrivals.add(new FetchedData.Batches(partition.name, partition.generation, checked.batches()));
+                events.add(new FetchEvent.Batches(partition.name, partition.generation, checked.batches()));
             }
-            if (checked.flaw().isEmpty()) {
-                partition.soundAnswer();
-            } else if (partition.toleratesFlaw()) {
-                LOG.warn("{}: {} sent {}; fetching it again", partition.name, node, checked.flaw());
+            if (checked.violation().isEmpty()) {
+                partition.onValidResponse();
+            } else if (partition.mayRetryInvalid()) {
+                LOG.warn("{}: {} sent {}; fetching it again", partition.name, node, checked.violation());
                 retryLater(partition, partition.search.busy());
             } else {
                 Failure failure = Failure.of(
                         ErrorCode.CORRUPT_BATCH,
-                        partition.name + ": node at " + node + " sent " + checked.flaw(),
+                        partition.name + ": node at " + node + " sent " + checked.violation(),
                         "seek to a later offset to skip it");
-                problem(partition, part, failure);
+                stopWithError(partition, part, failure);
             }
         }
 
-        private void refused(PartitionFetch partition, Fetched part, Failure failure) {
+        private void refused(PartitionFetch partition, FetchedPartition part, Failure failure) {
             switch (failure.code()) {
-                case OFFSET_OUT_OF_RANGE -> problem(partition, part, failure);
+                case OFFSET_OUT_OF_RANGE -> stopWithError(partition, part, failure);
                 case UNKNOWN_TOPIC, UNKNOWN_PARTITION -> {
                     retryLater(partition, partition.search.failed(node, failure.leader()));
                     checkTopic(partition, part);
                 }
                 default -> {
-                    if (failure.code().retriable() || !failure.definite()) {
+                    if (failure.allowsIdempotentRetry()) {
                         router.metadata().refreshSoon();
                         retryLater(partition, partition.search.failed(node, failure.leader()));
                     } else {
-                        problem(partition, part, failure);
+                        stopWithError(partition, part, failure);
                     }
                 }
             }
         }
     }
 
-    private void problem(PartitionFetch partition, Fetched part, Failure failure) {
+    private void stopWithError(PartitionFetch partition, FetchedPartition part, Failure failure) {
         partition.stopped = true;
-        arrivals.add(new FetchedData.Problem(
-                partition.name, partition.generation, failure, part.logStartOffset(), part.highWatermark()));
+        events.add(new FetchEvent.Failed(
+                partition.name, partition.generation, failure, part.getLogStartOffset(), part.getHighWatermark()));
     }
 
-    private void checkTopic(PartitionFetch partition, Fetched part) {
+    private void checkTopic(PartitionFetch partition, FetchedPartition part) {
         router.metadata()
                 .endOf(partition.topic)
                 .thenAccept(end -> loop.execute(() -> {
                     if (end.isPresent() && !partition.stopped) {
-                        problem(
+                        stopWithError(
                                 partition,
                                 part,
                                 end.get().failure(partition.topic, "assign it again to read the new topic"));

@@ -11,7 +11,7 @@ import io.raftlog.model.TopicPartition;
  * <p>Confined to the fetcher's loop.
  */
 final class PartitionFetch {
-    private static final int TOLERATED_FLAWS = 3;
+    private static final int MAX_INVALID_RESPONSES = 3;
 
     final TopicPartition name;
     final CachedTopic topic;
@@ -22,12 +22,13 @@ final class PartitionFetch {
 
     long nextOffset;
     long bufferedBytes;
-    long notBeforeNanos = System.nanoTime();
-    boolean underWay;
+    long notBeforeNanos;
+    boolean inFlight;
     boolean stopped;
-    private int flaws;
+    private int invalidResponses;
 
-    PartitionFetch(TopicPartition name, CachedTopic topic, long generation, long offset, LeaderSearch search) {
+    PartitionFetch(
+            TopicPartition name, CachedTopic topic, long generation, long offset, LeaderSearch search, long nowNanos) {
         this.name = name;
         this.topic = topic;
         this.id = topic.partitionId(name.partition());
@@ -35,22 +36,19 @@ final class PartitionFetch {
         this.search = search;
         this.gapsAllowed = topic.isCompacted();
         this.nextOffset = offset;
+        this.notBeforeNanos = nowNanos;
     }
 
     boolean isDue(long nowNanos, int partitionBytes) {
-        return !underWay && !stopped && bufferedBytes < partitionBytes && nowNanos - notBeforeNanos >= 0;
+        return !inFlight && !stopped && bufferedBytes < partitionBytes && nowNanos - notBeforeNanos >= 0;
     }
 
-    void pause(long nanos) {
-        notBeforeNanos = System.nanoTime() + nanos;
+    /** Counts one more invalid response; false once too many came in a row. */
+    boolean mayRetryInvalid() {
+        return ++invalidResponses < MAX_INVALID_RESPONSES;
     }
 
-    /** Counts one more invalid answer; false once too many came in a row. */
-    boolean toleratesFlaw() {
-        return ++flaws < TOLERATED_FLAWS;
-    }
-
-    void soundAnswer() {
-        flaws = 0;
+    void onValidResponse() {
+        invalidResponses = 0;
     }
 }

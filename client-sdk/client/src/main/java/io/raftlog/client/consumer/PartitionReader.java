@@ -27,7 +27,7 @@ public final class PartitionReader {
 
     private final TopicPartition partition;
     private final LongConsumer consumedBytes;
-    private final Queue<RecordBatch> arrived = new ArrayDeque<>();
+    private final Queue<RecordBatch> buffered = new ArrayDeque<>();
     private long position;
     /** The offset after the last record that was returned since the last seek. */
     private long returned;
@@ -36,9 +36,9 @@ public final class PartitionReader {
     private @Nullable RecordBatch current;
     private @Nullable Iterator<Record> records;
     private @Nullable Record peeked;
-    private FetchedData.@Nullable Problem problem;
+    private FetchEvent.@Nullable Failed error;
 
-    /** @param consumedBytes called for every batch that was read to its end */
+    /** @param consumedBytes called forevery batch that was read to its end */
     public PartitionReader(TopicPartition partition, LongConsumer consumedBytes) {
         this.partition = partition;
         this.consumedBytes = consumedBytes;
@@ -50,8 +50,8 @@ public final class PartitionReader {
     }
 
     /**
-     * The first offset from this one on that may have a record which was not returned. Where transactions end, and where
-     * records were compacted, there is none.
+     * The first offset from this one on that may have a record which was not returned. Transaction markers and
+     * compacted records are skipped.
      */
     public long nextAfter(long offset) {
         return offset == returned ? position : offset;
@@ -62,31 +62,31 @@ public final class PartitionReader {
         position = offset;
         returned = offset;
         generation = newGeneration;
-        arrived.clear();
-        problem = null;
+        buffered.clear();
+        error = null;
         dropCurrent();
     }
 
-    public void accept(FetchedData.Batches batches) {
+    public void accept(FetchEvent.Batches batches) {
         if (batches.generation() == generation) {
-            arrived.addAll(batches.batches());
+            buffered.addAll(batches.batches());
         }
     }
 
-    public void accept(FetchedData.Problem arrival) {
-        if (arrival.generation() == generation) {
-            problem = arrival;
+    public void accept(FetchEvent.Failed event) {
+        if (event.generation() == generation) {
+            error = event;
         }
     }
 
     /** Why fetching has stopped, once everything before that was returned. */
-    public Optional<FetchedData.Problem> problem() {
-        return arrived.isEmpty() && current == null ? Optional.ofNullable(problem) : Optional.empty();
+    public Optional<FetchEvent.Failed> error() {
+        return buffered.isEmpty() && current == null ? Optional.ofNullable(error) : Optional.empty();
     }
 
     /**
      * Passes at most {@code max} records to the sink, moves the position after them, and returns their number. If a
-     * batch cannot be decoded, the records before it are passed first, then {@link #problem} says so.
+     * batch cannot be decoded, the records before it are passed first, then {@link #error} says so.
      */
     public int read(int max, Sink sink) {
         int count = 0;
@@ -110,7 +110,7 @@ public final class PartitionReader {
         while (peeked == null) {
             RecordBatch batch = current;
             if (batch == null) {
-                batch = arrived.poll();
+                batch = buffered.poll();
                 if (batch == null) {
                     return false;
                 }
@@ -145,9 +145,9 @@ public final class PartitionReader {
     }
 
     private void undecodable(RecordBatch batch, ErrorCode code, @Nullable String why, String hint) {
-        arrived.clear();
+        buffered.clear();
         dropCurrent();
-        problem = new FetchedData.Problem(
+        error = new FetchEvent.Failed(
                 partition,
                 generation,
                 Failure.of(

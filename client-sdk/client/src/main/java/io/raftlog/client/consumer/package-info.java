@@ -2,7 +2,7 @@
  * How records get from the leaders to a reader.
  *
  * <pre>
- *  poll ◄── PartitionReader ◄── arrivals ◄── Fetcher ◄──── leaders (one or two long polls per node)
+ *  poll ◄── PartitionReader ◄─── events ◄─── Fetcher ◄──── leaders (one or two long polls per node)
  *           position, records     queue      where to fetch next, buffer
  *           not returned yet                 limits; checks CRCs and offsets
  *  └── the application's thread ──┘          └ the fetcher's loop ┘

@@ -18,7 +18,7 @@ public final class DecodingException extends RefusedException {
                         ErrorCode.DECODING_FAILED,
                         "the " + part + " (" + sizeInBytes + " bytes) of " + topicPartition + "@" + offset
                                 + " does not fit its serde: " + cause,
-                        "look at it with keyBytes() and valueBytes(), or go on with the next record"),
+                        "inspect it with keyBytes() and valueBytes(), or continue with the next record"),
                 cause);
         this.topicPartition = topicPartition;
         this.offset = offset;

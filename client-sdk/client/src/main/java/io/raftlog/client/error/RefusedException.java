@@ -1,6 +1,5 @@
 package io.raftlog.client.error;
 
-import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import org.jspecify.annotations.Nullable;
 
@@ -14,10 +13,6 @@ public sealed class RefusedException extends RaftlogException permits OffsetOutO
 
     public RefusedException(Refusal refusal, @Nullable Throwable cause) {
         super(refusal, cause);
-    }
-
-    RefusedException(ErrorCode code, String message) {
-        this(Refusal.of(code, message), null);
     }
 
     @Override

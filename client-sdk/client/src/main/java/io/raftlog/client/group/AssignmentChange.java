@@ -33,6 +33,6 @@ public sealed interface AssignmentChange {
         }
     }
 
-    /** The group refuses this member for good. */
+    /** The coordinator has refused this member with a non-retriable error. */
     record Refused(Failure why) implements AssignmentChange {}
 }

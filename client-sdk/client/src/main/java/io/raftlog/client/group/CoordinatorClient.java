@@ -16,13 +16,14 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe.
  */
 public interface CoordinatorClient {
-    CompletableFuture<MemberHeartbeatResponse> beat(MemberProfile member, MemberHeartbeat beat, Progress progress);
+    CompletableFuture<MemberHeartbeatResponse> heartbeat(
+            MemberProfile member, MemberHeartbeat heartbeat, Progress progress);
 
     /**
      * Completes with true as soon as a heartbeat would change the member's assignment; with false after {@code
-     * longest}, or if the coordinator cannot be asked.
+     * maxWait}, or if the coordinator is unreachable.
      */
-    CompletableFuture<Boolean> news(MemberProfile member, Duration longest);
+    CompletableFuture<Boolean> awaitAssignmentChange(MemberProfile member, Duration maxWait);
 
     /**
      * Commits for each partition the offset of the next record to process. Completes with the failures of the
@@ -48,8 +49,8 @@ public interface CoordinatorClient {
             MemberIdentity member, Collection<PartitionId> partitions, Duration timeout);
 
     /**
-     * Commits a transaction together with offsets: both or nothing. After any failure it may be committed, until another
-     * one of the member has begun.
+     * Commits a transaction atomically with offsets. After a failure its outcome is unknown until the member has begun
+     * another one.
      */
     CompletableFuture<Void> commit(MemberIdentity member, Map<PartitionId, Long> offsets, OpenTransaction transaction);
 
@@ -69,12 +70,12 @@ public interface CoordinatorClient {
      *
      * @param idle the time since it last polled, committed, or finished a record
      */
-    record Progress(Duration idle, List<InHand> inHand) {
+    record Progress(Duration idle, List<InFlight> inFlight) {
         public Progress {
-            inHand = List.copyOf(inHand);
+            inFlight = List.copyOf(inFlight);
         }
     }
 
     /** A record that the application is processing, and for how long. */
-    record InHand(PartitionId partition, long offset, long forMs) {}
+    record InFlight(PartitionId partition, long offset, long forMs) {}
 }

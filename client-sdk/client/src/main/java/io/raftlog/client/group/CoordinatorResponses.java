@@ -24,44 +24,44 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Decodes the coordinator's answers. An invalid answer is rejected as a whole, with an {@link
+ * Decodes the coordinator's responses. An invalid response is rejected as a whole, with an {@link
  * IllegalArgumentException}.
  */
 final class CoordinatorResponses {
     /** The shortest heartbeat interval that a node can be configured to. */
-    private static final Duration LEAST_INTERVAL = Duration.ofMillis(10);
+    private static final Duration MIN_INTERVAL = Duration.ofMillis(10);
 
     /** The longest heartbeat interval that a node can be configured to. */
-    private static final Duration MOST_INTERVAL = Duration.ofMinutes(1);
+    private static final Duration MAX_INTERVAL = Duration.ofMinutes(1);
 
     private static final long NO_OFFSET = -1;
 
     private CoordinatorResponses() {}
 
-    static MemberHeartbeatResponse beat(MemberHeartbeat beat, GroupHeartbeatResponse answer) {
-        if (beat.isLeave()) {
-            return new MemberHeartbeatResponse(beat.epoch(), MOST_INTERVAL, Optional.empty());
+    static MemberHeartbeatResponse heartbeat(MemberHeartbeat heartbeat, GroupHeartbeatResponse response) {
+        if (heartbeat.isLeave()) {
+            return new MemberHeartbeatResponse(heartbeat.epoch(), MAX_INTERVAL, Optional.empty());
         }
         // Epochs up to this one have special meanings in a heartbeat.
-        if (answer.getMemberEpoch() <= MemberHeartbeat.JOIN) {
-            throw new IllegalArgumentException("a member with epoch " + answer.getMemberEpoch());
+        if (response.getMemberEpoch() <= MemberHeartbeat.JOIN) {
+            throw new IllegalArgumentException("a member with epoch " + response.getMemberEpoch());
         }
         return new MemberHeartbeatResponse(
-                answer.getMemberEpoch(),
-                interval(answer),
-                answer.hasAssignment() ? Optional.of(assignment(answer.getAssignment())) : Optional.empty());
+                response.getMemberEpoch(),
+                interval(response),
+                response.hasAssignment() ? Optional.of(assignment(response.getAssignment())) : Optional.empty());
     }
 
-    private static Duration interval(GroupHeartbeatResponse answer) {
-        int interval = answer.getHeartbeatIntervalMs();
-        if (interval < 1 || interval >= answer.getSessionTimeoutMs()) {
+    private static Duration interval(GroupHeartbeatResponse response) {
+        int interval = response.getHeartbeatIntervalMs();
+        if (interval < 1 || interval >= response.getSessionTimeoutMs()) {
             throw new IllegalArgumentException(
-                    "heartbeats every " + interval + " ms in a session of " + answer.getSessionTimeoutMs() + " ms");
+                    "heartbeats every " + interval + " ms in a session of " + response.getSessionTimeoutMs() + " ms");
         }
-        Duration told = Duration.ofMillis(interval);
-        return told.compareTo(LEAST_INTERVAL) < 0
-                ? LEAST_INTERVAL
-                : told.compareTo(MOST_INTERVAL) > 0 ? MOST_INTERVAL : told;
+        Duration requested = Duration.ofMillis(interval);
+        return requested.compareTo(MIN_INTERVAL) < 0
+                ? MIN_INTERVAL
+                : requested.compareTo(MAX_INTERVAL) > 0 ? MAX_INTERVAL : requested;
     }
 
     /** A topic that was just deleted has no name. */
@@ -84,34 +84,34 @@ final class CoordinatorResponses {
     }
 
     /** The partitions whose offsets were not committed, with the reason. */
-    static Map<PartitionId, Failure> refusals(Set<PartitionId> asked, CommitOffsetsResponse answer) {
+    static Map<PartitionId, Failure> refusals(Set<PartitionId> requested, CommitOffsetsResponse response) {
         Map<PartitionId, Failure> refused = new HashMap<>();
-        Set<PartitionId> judged = new HashSet<>();
-        for (CommittedPartition each : answer.getPartitionsList()) {
+        Set<PartitionId> returned = new HashSet<>();
+        for (CommittedPartition each : response.getPartitionsList()) {
             PartitionId partition = ClientWire.decode(each.getPartition());
-            judged.add(partition);
+            returned.add(partition);
             if (each.hasError()) {
                 refused.put(partition, ClientWire.decode(each.getError()));
             }
         }
-        requireSame(asked, judged);
+        requireSame(requested, returned);
         return refused;
     }
 
-    /** @throws CallFailedException if the answer has no valid offset for one of the partitions */
-    static Map<PartitionId, CommittedOffset> offsets(Set<PartitionId> asked, FetchOffsetsResponse answer) {
+    /** @throws CallFailedException if the response has no valid offset for one of the partitions */
+    static Map<PartitionId, CommittedOffset> offsets(Set<PartitionId> requested, FetchOffsetsResponse response) {
         Map<PartitionId, CommittedOffset> offsets = new HashMap<>();
-        for (FetchedOffset each : answer.getPartitionsList()) {
+        for (FetchedOffset each : response.getPartitionsList()) {
             if (each.hasError()) {
                 throw new CallFailedException(ClientWire.decode(each.getError()));
             }
             CommittedOffset offset = new CommittedOffset(offset(each.getOffset()), each.getAddedSince());
             CommittedOffset other = offsets.put(ClientWire.decode(each.getPartition()), offset);
             if (other != null && !other.equals(offset)) {
-                throw new IllegalArgumentException("two answers for one partition");
+                throw new IllegalArgumentException("two offsets for one partition");
             }
         }
-        requireSame(asked, offsets.keySet());
+        requireSame(requested, offsets.keySet());
         return offsets;
     }
 
@@ -131,11 +131,11 @@ final class CoordinatorResponses {
         return offset == NO_OFFSET ? Optional.empty() : Optional.of(offset);
     }
 
-    /** An answer must cover exactly the partitions that were asked for: one that is left out is in an unknown state. */
-    private static void requireSame(Set<PartitionId> asked, Set<PartitionId> answered) {
-        if (!asked.equals(answered)) {
-            throw new IllegalArgumentException("asked for " + asked.size() + " partitions, got an answer for "
-                    + answered.size() + ", not the same");
+    /** A response must cover exactly the requested partitions, because the state of an omitted one is unknown. */
+    private static void requireSame(Set<PartitionId> requested, Set<PartitionId> returned) {
+        if (!requested.equals(returned)) {
+            throw new IllegalArgumentException("requested " + requested.size() + " partitions, got a response for "
+                    + returned.size() + ", not the same");
         }
     }
 }

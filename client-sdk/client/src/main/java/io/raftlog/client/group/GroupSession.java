@@ -3,6 +3,7 @@ package io.raftlog.client.group;
 import io.raftlog.client.group.CoordinatorClient.Progress;
 import io.raftlog.client.routing.Backoff;
 import io.raftlog.client.routing.CallFailedException;
+import io.raftlog.client.routing.ClientClock;
 import io.raftlog.client.routing.EventLoop;
 import io.raftlog.client.routing.Failure;
 import io.raftlog.model.PartitionId;
@@ -28,47 +29,48 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe; its state is confined to its loop.
  */
-public final class GroupSession {
+public final class GroupSession implements Membership {
     private static final Logger LOG = LoggerFactory.getLogger(GroupSession.class);
-    private static final Duration LONGEST_LISTENING = Duration.ofSeconds(10);
+    private static final Duration LONG_POLL_TIMEOUT = Duration.ofSeconds(10);
 
     /**
-     * The shortest time between asking for news, and between heartbeats outside the interval. Members release
-     * partitions one by one, and a coordinator that changes the assignment with each answer must not cause a busy loop.
+     * The minimum time between long polls, and between heartbeats outside the interval. Members release partitions one
+     * by one, and a coordinator that changes the assignment with each response must not cause a busy loop.
      */
-    private static final Duration BETWEEN_NEWS = Duration.ofMillis(20);
+    private static final Duration MIN_HEARTBEAT_GAP = Duration.ofMillis(20);
 
-    /** The most changes that may wait for the consumer. Beyond that, no more assignments are passed on. */
-    private static final int MOST_UNTAKEN = 100;
+    /** The limit of changes that wait for the consumer. Beyond that, no more assignments are passed on. */
+    private static final int MAX_PENDING_CHANGES = 100;
 
     private final CoordinatorClient coordinator;
     private final MemberProfile profile;
     private final Supplier<Progress> progress;
     private final Runnable changed;
+    private final ClientClock clock;
     private final EventLoop loop;
     private final Queue<AssignmentChange> changes = new ConcurrentLinkedQueue<>();
     private final Map<PartitionId, String> topics = new ConcurrentHashMap<>();
-    private final CompletableFuture<Void> gone = new CompletableFuture<>();
+    private final CompletableFuture<Void> terminated = new CompletableFuture<>();
 
     /** Calls of {@link #confirm} that the loop has not handled yet. */
-    private final Queue<CompletableFuture<Void>> raised = new ConcurrentLinkedQueue<>();
+    private final Queue<CompletableFuture<Void>> queuedConfirmations = new ConcurrentLinkedQueue<>();
 
     private final Backoff backoff = new Backoff(new Random());
     private volatile int epoch;
-    private volatile boolean takesPart;
+    private volatile boolean isMember;
 
     // Confined to the loop.
     private final GroupSessionState state;
-    private boolean listening;
-    private final List<CompletableFuture<Void>> doubts = new ArrayList<>();
-    private boolean underWay;
-    private long notBeforeNanos = System.nanoTime();
-    private long nextBeatNanos = notBeforeNanos;
-    private long answeredAtNanos = notBeforeNanos;
+    private boolean longPolling;
+    private final List<CompletableFuture<Void>> confirmations = new ArrayList<>();
+    private boolean inFlight;
+    private long notBeforeNanos;
+    private long nextHeartbeatNanos;
+    private long lastResponseNanos;
     private @Nullable Long wakeAtNanos;
 
     /**
-     * @param progress the application's progress, asked before each heartbeat
+     * @param progress supplies the application's progress for each heartbeat
      * @param changed called on the loop when there are changes to take
      */
     public GroupSession(
@@ -76,14 +78,19 @@ public final class GroupSession {
             MemberProfile profile,
             GroupSubscription subscription,
             Supplier<Progress> progress,
-            Runnable changed) {
+            Runnable changed,
+            ClientClock clock) {
         this.coordinator = coordinator;
         this.profile = profile;
         this.progress = progress;
         this.changed = changed;
         this.state = new GroupSessionState(subscription);
-        this.loop = new EventLoop("raftlog-group-" + profile.groupId());
-        loop.execute(this::turn);
+        this.clock = clock;
+        this.notBeforeNanos = clock.nanoTime();
+        this.nextHeartbeatNanos = notBeforeNanos;
+        this.lastResponseNanos = notBeforeNanos;
+        this.loop = new EventLoop("raftlog-group-" + profile.groupId(), clock);
+        loop.execute(this::sendIfDue);
     }
 
     /** The next change that the consumer has to handle; null if there is none. */
@@ -100,37 +107,34 @@ public final class GroupSession {
         return topic;
     }
 
-    /** The member's current identity in the group. */
+    @Override
     public MemberIdentity identity() {
         return profile.at(epoch);
     }
 
-    /** Whether the group had accepted the member at its last answer. */
-    public boolean takesPart() {
-        return takesPart;
+    @Override
+    public boolean isMember() {
+        return isMember;
     }
 
     public void subscribe(GroupSubscription subscription) {
         loop.execute(() -> {
             state.subscribe(subscription);
-            turn();
+            sendIfDue();
         });
     }
 
-    /**
-     * Asks the group now whether the member still belongs to it, and with which partitions. When the future completes,
-     * {@link #identity} is up to date, or there is a change to take.
-     */
+    @Override
     public CompletableFuture<Void> confirm() {
         CompletableFuture<Void> known = new CompletableFuture<>();
-        raised.add(known);
+        queuedConfirmations.add(known);
         loop.execute(() -> {
-            hearDoubts();
-            state.doubt();
-            nextBeatNanos = System.nanoTime();
-            turn();
+            takeConfirmations();
+            state.requestFullHeartbeat();
+            nextHeartbeatNanos = clock.nanoTime();
+            sendIfDue();
         });
-        if (gone.isDone()) {
+        if (terminated.isDone()) {
             // The loop may have ended before it saw this call.
             known.complete(null);
         }
@@ -142,38 +146,38 @@ public final class GroupSession {
         Set<PartitionId> all = Set.copyOf(partitions);
         loop.execute(() -> {
             publish(state.released(all));
-            turn();
+            sendIfDue();
         });
     }
 
     /**
-     * Leaves the group, after the consumer has stopped reading. Completes when the group has been told, or could not be
-     * reached soon enough. No heartbeats are sent afterwards. A static member keeps its partitions until its session
-     * times out.
+     * Leaves the group, after the consumer has stopped reading. Completes when the coordinator has acknowledged that,
+     * or the request has failed. No heartbeats are sent afterwards. A static member keeps its partitions until its
+     * session times out.
      */
     public CompletableFuture<Void> leave() {
         loop.execute(() -> {
-            state.leave(profile.isStatic() ? MemberHeartbeat.LEAVE_FOR_A_WHILE : MemberHeartbeat.LEAVE);
-            notBeforeNanos = System.nanoTime();
-            turn();
+            state.leave(profile.isStatic() ? MemberHeartbeat.LEAVE_STATIC : MemberHeartbeat.LEAVE);
+            notBeforeNanos = clock.nanoTime();
+            sendIfDue();
         });
-        return gone;
+        return terminated;
     }
 
-    private void turn() {
+    private void sendIfDue() {
         if (state.phase() == GroupSessionState.Phase.GONE) {
             end();
         }
-        if (underWay) {
+        if (inFlight) {
             return;
         }
-        Optional<MemberHeartbeat> next = state.beat();
+        Optional<MemberHeartbeat> next = state.heartbeat();
         if (next.isEmpty()) {
-            known();
+            completeConfirmations();
             return;
         }
-        long due = state.hasNews() ? notBeforeNanos : Math.max(notBeforeNanos, nextBeatNanos);
-        if (due - System.nanoTime() > 0) {
+        long due = state.needsImmediateHeartbeat() ? notBeforeNanos : Math.max(notBeforeNanos, nextHeartbeatNanos);
+        if (due - clock.nanoTime() > 0) {
             wakeAt(due);
             return;
         }
@@ -185,119 +189,124 @@ public final class GroupSession {
             return;
         }
         wakeAtNanos = nanos;
-        loop.schedule(nanos - System.nanoTime(), () -> {
+        loop.schedule(nanos - clock.nanoTime(), () -> {
             if (wakeAtNanos != null && wakeAtNanos == nanos) {
                 wakeAtNanos = null;
             }
-            turn();
+            sendIfDue();
         });
     }
 
-    private void send(MemberHeartbeat beat) {
-        underWay = true;
-        boolean ahead = nextBeatNanos - System.nanoTime() > 0;
+    private void send(MemberHeartbeat heartbeat) {
+        inFlight = true;
+        boolean early = nextHeartbeatNanos - clock.nanoTime() > 0;
         coordinator
-                .beat(profile, beat, progress.get())
-                .whenComplete((answer, thrown) -> loop.execute(() -> {
-                    underWay = false;
+                .heartbeat(profile, heartbeat, progress.get())
+                .whenComplete((response, thrown) -> loop.execute(() -> {
+                    inFlight = false;
                     if (thrown == null) {
-                        answered(beat, answer);
-                        if (ahead) {
-                            notBeforeNanos = answeredAtNanos + BETWEEN_NEWS.toNanos();
+                        onResponse(heartbeat, response);
+                        if (early) {
+                            notBeforeNanos = lastResponseNanos + MIN_HEARTBEAT_GAP.toNanos();
                         }
                     } else {
-                        failed(beat, CallFailedException.failureOf(thrown));
+                        failed(heartbeat, CallFailedException.failureOf(thrown));
                     }
-                    takesPart = state.phase() == GroupSessionState.Phase.MEMBER;
-                    known();
-                    turn();
+                    isMember = state.phase() == GroupSessionState.Phase.MEMBER;
+                    completeConfirmations();
+                    sendIfDue();
                 }));
     }
 
-    private void answered(MemberHeartbeat beat, MemberHeartbeatResponse answer) {
+    private void onResponse(MemberHeartbeat heartbeat, MemberHeartbeatResponse response) {
         backoff.reset();
-        answeredAtNanos = System.nanoTime();
-        nextBeatNanos = answeredAtNanos + answer.interval().toNanos();
+        lastResponseNanos = clock.nanoTime();
+        nextHeartbeatNanos = lastResponseNanos + response.interval().toNanos();
         Optional<Map<PartitionId, String>> assigned =
-                changes.size() < MOST_UNTAKEN ? answer.assignment() : Optional.empty();
+                changes.size() < MAX_PENDING_CHANGES ? response.assignment() : Optional.empty();
         assigned.ifPresent(all -> all.forEach((partition, topic) -> {
             // The coordinator has no name for a topic that was just deleted.
             if (!topic.isEmpty()) {
                 topics.put(partition, topic);
             }
         }));
-        List<AssignmentChange> made = state.answered(beat, answer.epoch(), assigned.map(Map::keySet));
+        List<AssignmentChange> newChanges = state.onResponse(heartbeat, response.epoch(), assigned.map(Map::keySet));
         topics.keySet().retainAll(state.held());
-        if (!assigned.equals(answer.assignment())) {
-            state.doubt();
+        if (!assigned.equals(response.assignment())) {
+            state.requestFullHeartbeat();
         }
         // Must be set before the consumer sees the assignment, because its requests carry the epoch.
         epoch = Math.max(0, state.epoch());
-        publish(made);
-        listen();
+        publish(newChanges);
+        longPoll();
     }
 
-    /** Starts after an answer, so that an unreachable coordinator is not asked in a busy loop. */
-    private void listen() {
-        if (listening || state.phase() != GroupSessionState.Phase.MEMBER) {
+    /** Starts only after a heartbeat response, so that an unreachable coordinator causes no busy loop. */
+    private void longPoll() {
+        if (longPolling || state.phase() != GroupSessionState.Phase.MEMBER) {
             return;
         }
-        listening = true;
+        longPolling = true;
         coordinator
-                .news(profile, LONGEST_LISTENING)
-                .whenComplete((news, thrown) -> loop.execute(() -> {
-                    listening = false;
+                .awaitAssignmentChange(profile, LONG_POLL_TIMEOUT)
+                .whenComplete((changePending, thrown) -> loop.execute(() -> {
+                    longPolling = false;
                     if (thrown != null) {
-                        LOG.debug("group {}: cannot wait for news: {}", profile.groupId(), thrown.toString());
-                    } else if (news) {
-                        hurry();
+                        LOG.debug(
+                                "group {}: the long poll for assignment changes failed: {}",
+                                profile.groupId(),
+                                thrown.toString());
+                    } else if (changePending) {
+                        expedite();
                     }
                 }));
     }
 
-    private void hurry() {
-        long soon = answeredAtNanos + BETWEEN_NEWS.toNanos();
-        if (soon - nextBeatNanos < 0) {
-            nextBeatNanos = soon;
-            turn();
+    private void expedite() {
+        long soon = lastResponseNanos + MIN_HEARTBEAT_GAP.toNanos();
+        if (soon - nextHeartbeatNanos < 0) {
+            nextHeartbeatNanos = soon;
+            sendIfDue();
         }
     }
 
-    private void failed(MemberHeartbeat beat, Failure failure) {
-        notBeforeNanos = System.nanoTime() + backoff.nextNanos();
-        publish(state.failed(beat, failure));
+    private void failed(MemberHeartbeat heartbeat, Failure failure) {
+        notBeforeNanos = clock.nanoTime() + backoff.nextNanos();
+        publish(state.failed(heartbeat, failure));
         if (state.phase() != GroupSessionState.Phase.REFUSED) {
             // The application gets refusals as a change.
             LOG.warn("group {}: heartbeat of member {}: {}", profile.groupId(), profile.memberId(), failure);
         }
-        if (beat.isLeave()) {
+        if (heartbeat.isLeave()) {
             // The session timeout will remove the member.
             end();
         }
     }
 
-    private void hearDoubts() {
-        for (CompletableFuture<Void> doubt = raised.poll(); doubt != null; doubt = raised.poll()) {
-            doubts.add(doubt);
+    private void takeConfirmations() {
+        for (CompletableFuture<Void> next = queuedConfirmations.poll();
+                next != null;
+                next = queuedConfirmations.poll()) {
+            confirmations.add(next);
         }
     }
 
-    private void known() {
-        doubts.forEach(each -> each.complete(null));
-        doubts.clear();
+    private void completeConfirmations() {
+        confirmations.forEach(each -> each.complete(null));
+        confirmations.clear();
     }
 
-    private void publish(List<AssignmentChange> made) {
-        if (!made.isEmpty()) {
-            changes.addAll(made);
+    private void publish(List<AssignmentChange> newChanges) {
+        if (!newChanges.isEmpty()) {
+            changes.addAll(newChanges);
             changed.run();
         }
     }
 
     private void end() {
-        gone.complete(null);
-        hearDoubts();
-        known();
+        terminated.complete(null);
+        takeConfirmations();
+        completeConfirmations();
         loop.stop();
     }
 }

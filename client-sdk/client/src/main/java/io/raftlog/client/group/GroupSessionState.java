@@ -9,11 +9,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * One member's view of its group: its partitions, the last answer, the next heartbeat. Does no I/O and starts no
+ * One member's view of its group: its partitions, the last response, the next heartbeat. Does no I/O and starts no
  * threads.
  *
  * <pre>
- *  JOINING ──answered──► MEMBER ──fenced──► FENCED ──all released──► JOINING
+ *  JOINING ──accepted──► MEMBER ──fenced──► FENCED ──all released──► JOINING
  *     └───────leave──────────┴─────────────────┴──────────────────► LEAVING ──► GONE
  *  a refusal that is final: REFUSED, from any of them
  * </pre>
@@ -31,7 +31,7 @@ final class GroupSessionState {
     }
 
     /** A full heartbeat is sent at least after this many partial ones, in case the coordinator has lost something. */
-    private static final int PARTIAL_BEATS = 10;
+    private static final int MAX_PARTIAL_HEARTBEATS = 10;
 
     private GroupSubscription subscription;
     private Phase phase = Phase.JOINING;
@@ -41,10 +41,10 @@ final class GroupSessionState {
     private final Set<PartitionId> releasing = new HashSet<>();
 
     /** The last heartbeat that the coordinator certainly received; empty if it is not known. */
-    private Optional<MemberHeartbeat> heard = Optional.empty();
+    private Optional<MemberHeartbeat> acknowledged = Optional.empty();
 
     /** The number of partial heartbeats since the last full one. */
-    private int partialBeats;
+    private int partialHeartbeats;
 
     GroupSessionState(GroupSubscription subscription) {
         this.subscription = subscription;
@@ -54,7 +54,7 @@ final class GroupSessionState {
         return phase;
     }
 
-    /** The group generation of the last answer; 0 before the first. Being fenced does not change it. */
+    /** The group generation of the last response; 0 before the first. Being fenced does not change it. */
     int epoch() {
         return epoch;
     }
@@ -65,7 +65,7 @@ final class GroupSessionState {
     }
 
     /** The next heartbeat; empty if there is nothing to send. */
-    Optional<MemberHeartbeat> beat() {
+    Optional<MemberHeartbeat> heartbeat() {
         return switch (phase) {
             case JOINING ->
                 Optional.of(
@@ -78,35 +78,37 @@ final class GroupSessionState {
     }
 
     private MemberHeartbeat.Extent extent() {
-        if (partialBeats >= PARTIAL_BEATS
-                || heard.filter(last -> last.subscription().equals(subscription))
+        if (partialHeartbeats >= MAX_PARTIAL_HEARTBEATS
+                || acknowledged
+                        .filter(last -> last.subscription().equals(subscription))
                         .isEmpty()) {
             return MemberHeartbeat.Extent.ALL;
         }
-        return heard.filter(last -> last.held().equals(held)).isEmpty()
+        return acknowledged.filter(last -> last.held().equals(held)).isEmpty()
                 ? MemberHeartbeat.Extent.HELD
                 : MemberHeartbeat.Extent.ALIVE;
     }
 
     /** Whether the next heartbeat should be sent now instead of after the interval. */
-    boolean hasNews() {
+    boolean needsImmediateHeartbeat() {
         return phase != Phase.MEMBER
-                || heard.filter(last ->
+                || acknowledged
+                        .filter(last ->
                                 last.held().equals(held) && last.subscription().equals(subscription))
                         .isEmpty();
     }
 
     /**
-     * Makes the next heartbeat a full one, with a full answer, because coordinator and member may disagree on the
+     * Makes the next heartbeat a full one, with a full response, because coordinator and member may disagree on the
      * member's partitions. A heartbeat that timed out may still arrive later and release partitions that are held again
      * by then.
      */
-    void doubt() {
-        partialBeats = PARTIAL_BEATS;
+    void requestFullHeartbeat() {
+        partialHeartbeats = MAX_PARTIAL_HEARTBEATS;
     }
 
-    List<AssignmentChange> answered(MemberHeartbeat beat, int newEpoch, Optional<Set<PartitionId>> assignment) {
-        if (beat.isLeave()) {
+    List<AssignmentChange> onResponse(MemberHeartbeat heartbeat, int newEpoch, Optional<Set<PartitionId>> assignment) {
+        if (heartbeat.isLeave()) {
             phase = Phase.GONE;
             return List.of();
         }
@@ -115,14 +117,14 @@ final class GroupSessionState {
         }
         phase = Phase.MEMBER;
         epoch = newEpoch;
-        heard = Optional.of(beat);
-        partialBeats = beat.extent() == MemberHeartbeat.Extent.ALL ? 0 : partialBeats + 1;
+        acknowledged = Optional.of(heartbeat);
+        partialHeartbeats = heartbeat.extent() == MemberHeartbeat.Extent.ALL ? 0 : partialHeartbeats + 1;
         assignment.ifPresent(all -> target = Set.copyOf(all));
         return reconcile();
     }
 
-    List<AssignmentChange> failed(MemberHeartbeat beat, Failure failure) {
-        if (beat.isLeave()) {
+    List<AssignmentChange> failed(MemberHeartbeat heartbeat, Failure failure) {
+        if (heartbeat.isLeave()) {
             if (isFencing(failure)) {
                 phase = Phase.GONE;
             }
@@ -131,11 +133,11 @@ final class GroupSessionState {
         if (phase != Phase.JOINING && phase != Phase.MEMBER) {
             return List.of();
         }
-        heard = Optional.empty();
+        acknowledged = Optional.empty();
         if (isFencing(failure)) {
             return phase == Phase.MEMBER ? fenced(failure) : List.of();
         }
-        if (failure.definite() && !failure.code().retriable()) {
+        if (!failure.allowsIdempotentRetry()) {
             return refused(failure);
         }
         return List.of();
@@ -192,12 +194,12 @@ final class GroupSessionState {
 
     private List<AssignmentChange> reconcile() {
         List<AssignmentChange> changes = new ArrayList<>();
-        Set<PartitionId> gone = new HashSet<>(held);
-        gone.removeAll(target);
-        gone.removeAll(releasing);
-        if (!gone.isEmpty()) {
-            releasing.addAll(gone);
-            changes.add(new AssignmentChange.Revoked(gone));
+        Set<PartitionId> revoked = new HashSet<>(held);
+        revoked.removeAll(target);
+        revoked.removeAll(releasing);
+        if (!revoked.isEmpty()) {
+            releasing.addAll(revoked);
+            changes.add(new AssignmentChange.Revoked(revoked));
         }
         Set<PartitionId> added = new HashSet<>(target);
         added.removeAll(held);

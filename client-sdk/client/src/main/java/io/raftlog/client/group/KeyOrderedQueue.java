@@ -30,7 +30,7 @@ public final class KeyOrderedQueue<R> {
         private final long offset;
         private final R record;
         private int attempts;
-        private long begunNanos;
+        private long startedNanos;
 
         private Task(Lane<R> lane, long offset, R record) {
             this.lane = lane;
@@ -56,8 +56,8 @@ public final class KeyOrderedQueue<R> {
         }
 
         /** When it was first started. */
-        public long begunNanos() {
-            return begunNanos;
+        public long startedNanos() {
+            return startedNanos;
         }
     }
 
@@ -77,7 +77,7 @@ public final class KeyOrderedQueue<R> {
         final TopicPartition partition;
         final ProcessedOffsets offsets = new ProcessedOffsets();
         final Map<Object, Lane<R>> lanes = new HashMap<>();
-        final List<Task<R>> begun = new ArrayList<>();
+        final List<Task<R>> started = new ArrayList<>();
         int running;
         /** When the partition last went from idle to busy, or an attempt ended. */
         long progressNanos;
@@ -127,8 +127,8 @@ public final class KeyOrderedQueue<R> {
         Task<R> task = ready.remove().queue.element();
         PartitionWork<R> work = task.lane.work;
         if (task.attempts == 0) {
-            task.begunNanos = nowNanos;
-            work.begun.add(task);
+            task.startedNanos = nowNanos;
+            work.started.add(task);
         }
         task.attempts++;
         if (work.running == 0) {
@@ -144,7 +144,7 @@ public final class KeyOrderedQueue<R> {
         Lane<R> lane = task.lane;
         stop(lane, nowNanos);
         lane.work.offsets.done(task.offset);
-        lane.work.begun.remove(task);
+        lane.work.started.remove(task);
         lane.queue.remove();
         if (lane.queue.isEmpty()) {
             lane.work.lanes.remove(lane.key);
@@ -177,7 +177,7 @@ public final class KeyOrderedQueue<R> {
     }
 
     /** Starts no more records of the partition. True once none is being processed. */
-    public boolean letGo(TopicPartition partition) {
+    public boolean drain(TopicPartition partition) {
         PartitionWork<R> work = partitions.get(partition);
         if (work == null) {
             return true;
@@ -197,7 +197,7 @@ public final class KeyOrderedQueue<R> {
         return work.running == 0;
     }
 
-    /** Whether {@link #letGo} was called for the partition. */
+    /** Whether {@link #drain} was called for the partition. */
     public boolean isLeaving(TopicPartition partition) {
         PartitionWork<R> work = partitions.get(partition);
         return work != null && work.leaving;
@@ -205,7 +205,7 @@ public final class KeyOrderedQueue<R> {
 
     /** Forgets the partition, of which no record may be in process. */
     public void end(TopicPartition partition) {
-        if (!letGo(partition)) {
+        if (!drain(partition)) {
             throw new IllegalStateException(partition + " has records in process");
         }
         partitions.remove(partition);
@@ -218,9 +218,9 @@ public final class KeyOrderedQueue<R> {
     }
 
     /** How many records of the partition were delivered and are not finished. */
-    public int inHand(TopicPartition partition) {
+    public int inFlight(TopicPartition partition) {
         PartitionWork<R> work = partitions.get(partition);
-        return work == null ? 0 : work.offsets.inHand();
+        return work == null ? 0 : work.offsets.inFlight();
     }
 
     /** How many records are being processed now. */
@@ -240,7 +240,7 @@ public final class KeyOrderedQueue<R> {
     /** The first started and unfinished record of each partition. */
     public List<Task<R>> oldest() {
         return partitions.values().stream()
-                .flatMap(work -> work.begun.stream().min(Comparator.comparingLong(Task::offset)).stream())
+                .flatMap(work -> work.started.stream().min(Comparator.comparingLong(Task::offset)).stream())
                 .toList();
     }
 }

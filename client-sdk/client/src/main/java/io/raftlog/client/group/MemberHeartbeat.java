@@ -13,17 +13,17 @@ import java.util.Set;
 public record MemberHeartbeat(int epoch, Extent extent, GroupSubscription subscription, Set<PartitionId> held) {
     /** How much the heartbeat has to contain. */
     public enum Extent {
-        /** Everything: the subscription changed, or the last answer may have been lost. */
+        /** Everything: the subscription changed, or the last response may have been lost. */
         ALL,
         /** The partitions, because they changed. */
         HELD,
-        /** Nothing else. */
+        /** Only the member's id, epoch and progress. */
         ALIVE
     }
 
     public static final int JOIN = 0;
     public static final int LEAVE = -1;
-    public static final int LEAVE_FOR_A_WHILE = -2;
+    public static final int LEAVE_STATIC = -2;
 
     public MemberHeartbeat {
         held = Set.copyOf(held);

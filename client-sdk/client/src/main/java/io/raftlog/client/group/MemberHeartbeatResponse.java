@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The coordinator's answer to a heartbeat.
+ * The coordinator's response to a heartbeat.
  *
  * <p>Immutable.
  *

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.UUID;
 
 /**
- * What does not change about a member as long as it exists.
+ * The attributes of a member that never change.
  *
  * <p>Immutable.
  *

@@ -7,6 +7,6 @@ import io.raftlog.client.routing.ProducerIdentity;
  *
  * <p>Immutable.
  *
- * @param id that of all transactions of the member, one after the other
+ * @param id the transactional id, which all transactions of the member share
  */
 public record OpenTransaction(String id, ProducerIdentity producer) {}

@@ -10,7 +10,7 @@ import java.util.TreeSet;
  * <p>Confined to one thread at a time.
  */
 public final class ProcessedOffsets {
-    private final TreeSet<Long> inHand = new TreeSet<>();
+    private final TreeSet<Long> inFlight = new TreeSet<>();
     private long delivered = -1;
 
     /** The record is passed to the application; offsets must grow. */
@@ -19,12 +19,12 @@ public final class ProcessedOffsets {
             throw new IllegalArgumentException("offset " + offset + " after " + delivered);
         }
         delivered = offset;
-        inHand.add(offset);
+        inFlight.add(offset);
     }
 
     /** The application has finished a record. */
     public void done(long offset) {
-        if (!inHand.remove(offset)) {
+        if (!inFlight.remove(offset)) {
             throw new IllegalArgumentException("offset " + offset + " was not delivered, or is finished already");
         }
     }
@@ -36,11 +36,11 @@ public final class ProcessedOffsets {
         if (delivered < 0) {
             return OptionalLong.empty();
         }
-        return OptionalLong.of(inHand.isEmpty() ? delivered + 1 : inHand.first());
+        return OptionalLong.of(inFlight.isEmpty() ? delivered + 1 : inFlight.first());
     }
 
     /** How many delivered records are unfinished. */
-    public int inHand() {
-        return inHand.size();
+    public int inFlight() {
+        return inFlight.size();
     }
 }

@@ -31,8 +31,8 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe.
  */
 public final class RoutedCoordinatorClient implements CoordinatorClient {
-    /** After this long a heartbeat is given up, and a new one with the current state is sent. */
-    private static final Duration LONGEST_BEAT = Duration.ofSeconds(3);
+    /** After this time a heartbeat is abandoned, and a new one with the current state is sent. */
+    private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(3);
 
     private static final int UNKNOWN_EPOCH = -1;
 
@@ -46,76 +46,72 @@ public final class RoutedCoordinatorClient implements CoordinatorClient {
     }
 
     @Override
-    public CompletableFuture<MemberHeartbeatResponse> beat(
-            MemberProfile member, MemberHeartbeat beat, Progress progress) {
+    public CompletableFuture<MemberHeartbeatResponse> heartbeat(
+            MemberProfile member, MemberHeartbeat heartbeat, Progress progress) {
         GroupHeartbeatRequest.Builder request = GroupHeartbeatRequest.newBuilder()
                 .setGroupId(member.groupId())
                 .setMemberId(ByteStrings.of(member.memberId()))
-                .setMemberEpoch(beat.epoch())
+                .setMemberEpoch(heartbeat.epoch())
                 .setInstanceId(member.instanceId())
                 .setClientId(member.clientId())
                 .setIdleMs(progress.idle().toMillis())
                 .setProgressTimeoutMs(member.progressTimeout().toMillis())
-                .addAllProgress(progress.inHand().stream()
+                .addAllProgress(progress.inFlight().stream()
                         .map(each -> MemberProgress.newBuilder()
                                 .setPartition(ClientWire.encode(each.partition()))
                                 .setOffsetInHand(each.offset())
                                 .setInHandMs(each.forMs())
                                 .build())
                         .toList());
-        if (beat.extent() != MemberHeartbeat.Extent.ALIVE) {
+        if (heartbeat.extent() != MemberHeartbeat.Extent.ALIVE) {
             request.setOwned(OwnedPartitions.newBuilder()
                     .addAllPartitions(
-                            beat.held().stream().map(ClientWire::encode).toList()));
+                            heartbeat.held().stream().map(ClientWire::encode).toList()));
         }
-        if (beat.extent() == MemberHeartbeat.Extent.ALL) {
+        if (heartbeat.extent() == MemberHeartbeat.Extent.ALL) {
             request.setRebalanceTimeoutMs(UNLIMITED_MS)
                     .setSubscription(Subscription.newBuilder()
-                            .addAllTopics(beat.subscription().topics())
-                            .setPattern(beat.subscription().pattern()));
+                            .addAllTopics(heartbeat.subscription().topics())
+                            .setPattern(heartbeat.subscription().pattern()));
         }
-        Duration patience =
-                router.requestTimeout().compareTo(LONGEST_BEAT) < 0 ? router.requestTimeout() : LONGEST_BEAT;
-        return router.askCoordinator(
+        Duration timeout =
+                router.requestTimeout().compareTo(HEARTBEAT_TIMEOUT) < 0 ? router.requestTimeout() : HEARTBEAT_TIMEOUT;
+        return router.callCoordinator(
                 GroupsGrpc.getGroupHeartbeatMethod(),
                 request.build(),
-                answer -> answer.hasError() ? answer.getError() : null,
-                answer -> CoordinatorResponses.beat(beat, answer),
-                patience);
+                response -> CoordinatorResponses.heartbeat(heartbeat, response),
+                timeout);
     }
 
     @Override
-    public CompletableFuture<Boolean> news(MemberProfile member, Duration longest) {
+    public CompletableFuture<Boolean> awaitAssignmentChange(MemberProfile member, Duration maxWait) {
         AwaitGroupNewsRequest request = AwaitGroupNewsRequest.newBuilder()
                 .setGroupId(member.groupId())
                 .setMemberId(ByteStrings.of(member.memberId()))
-                .setMaxWaitMs(Math.toIntExact(longest.toMillis()))
+                .setMaxWaitMs(Math.toIntExact(maxWait.toMillis()))
                 .build();
-        return router.waitAtCoordinator(GroupsGrpc.getAwaitGroupNewsMethod(), request, longest.plus(LONGEST_BEAT))
+        return router.pollCoordinator(GroupsGrpc.getAwaitGroupNewsMethod(), request, maxWait.plus(HEARTBEAT_TIMEOUT))
                 .thenApply(AwaitGroupNewsResponse::getNews);
     }
 
     @Override
     public CompletableFuture<Map<PartitionId, Failure>> commit(
             MemberIdentity member, Map<PartitionId, Long> offsets, boolean rewind) {
-        return router.askCoordinatorForEach(
+        return router.callCoordinatorPerPartition(
                 GroupsGrpc.getCommitOffsetsMethod(),
                 request(member, offsets).setRewind(rewind).build(),
-                answer -> answer.hasError() ? answer.getError() : null,
-                answer -> CoordinatorResponses.refusals(offsets.keySet(), answer));
+                response -> CoordinatorResponses.refusals(offsets.keySet(), response));
     }
 
     @Override
     public CompletableFuture<Void> commit(
             MemberIdentity member, Map<PartitionId, Long> offsets, OpenTransaction transaction) {
-        return router.askCoordinator(
+        return router.callCoordinator(
                         GroupsGrpc.getCommitOffsetsMethod(),
                         request(member, offsets)
                                 .setTransaction(encode(transaction))
-                                .build(),
-                        answer -> answer.hasError() ? answer.getError() : null,
-                        router.requestTimeout())
-                .thenAccept(answer -> {});
+                                .build())
+                .thenAccept(response -> {});
     }
 
     private static CommitOffsetsRequest.Builder request(MemberIdentity member, Map<PartitionId, Long> offsets) {
@@ -139,24 +135,21 @@ public final class RoutedCoordinatorClient implements CoordinatorClient {
                 .addAllPartitions(partitions.stream().map(ClientWire::encode).toList())
                 .setTimeoutMs(Math.toIntExact(timeout.toMillis()))
                 .build();
-        return router.askCoordinator(
+        return router.callCoordinator(
                 TransactionsGrpc.getBeginTransactionMethod(),
                 request,
-                answer -> answer.hasError() ? answer.getError() : null,
-                answer -> CoordinatorResponses.transaction(answer.getTransaction()),
+                response -> CoordinatorResponses.transaction(response.getTransaction()),
                 router.requestTimeout());
     }
 
     @Override
     public CompletableFuture<Void> abort(OpenTransaction transaction) {
-        return router.askCoordinator(
+        return router.callCoordinator(
                         TransactionsGrpc.getAbortTransactionMethod(),
                         AbortTransactionRequest.newBuilder()
                                 .setTransaction(encode(transaction))
-                                .build(),
-                        answer -> answer.hasError() ? answer.getError() : null,
-                        router.requestTimeout())
-                .thenAccept(answer -> {});
+                                .build())
+                .thenAccept(response -> {});
     }
 
     private static Transaction encode(OpenTransaction transaction) {
@@ -180,11 +173,10 @@ public final class RoutedCoordinatorClient implements CoordinatorClient {
                 .setMemberEpoch(member.epoch())
                 .addAllPartitions(partitions.stream().map(ClientWire::encode).toList())
                 .build();
-        return router.askCoordinator(
+        return router.callCoordinator(
                 GroupsGrpc.getFetchOffsetsMethod(),
                 request,
-                answer -> answer.hasError() ? answer.getError() : null,
-                answer -> CoordinatorResponses.offsets(Set.copyOf(partitions), answer),
+                response -> CoordinatorResponses.offsets(Set.copyOf(partitions), response),
                 router.requestTimeout());
     }
 }

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** A consumer whose partitions the application chooses. */
 final class AssignedConsumer<K, V> extends ReadingConsumer<K, V> {
-    private static final Duration UNLIMITED = Duration.ofDays(1);
+    private static final Duration MAX_BLOCK_TIME = Duration.ofDays(1);
 
     private final StartFrom start;
     private final Set<String> wholeTopics = new HashSet<>();
@@ -73,7 +73,7 @@ final class AssignedConsumer<K, V> extends ReadingConsumer<K, V> {
     }
 
     @Override
-    void polled() {
+    void onPollStart() {
         if (reads.partitions().isEmpty() && wholeTopics.isEmpty()) {
             throw new IllegalStateException("nothing is assigned: call assign or assignTopic before poll");
         }
@@ -91,14 +91,14 @@ final class AssignedConsumer<K, V> extends ReadingConsumer<K, V> {
     }
 
     @Override
-    void turn() {}
+    void runDueTasks() {}
 
     @Override
     void delivered(ConsumerRecords<K, V> records) {}
 
     @Override
-    Duration longestWait() {
-        return UNLIMITED;
+    Duration maxBlockTime() {
+        return MAX_BLOCK_TIME;
     }
 
     @Override
@@ -151,8 +151,8 @@ final class AssignedConsumer<K, V> extends ReadingConsumer<K, V> {
     }
 
     @Override
-    void goodbye() {}
+    void beforeClose() {}
 
     @Override
-    void closed() {}
+    void afterClose() {}
 }

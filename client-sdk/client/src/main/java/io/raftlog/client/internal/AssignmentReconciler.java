@@ -4,6 +4,7 @@ import io.raftlog.client.error.RefusedException;
 import io.raftlog.client.group.AssignmentChange;
 import io.raftlog.client.group.GroupSession;
 import io.raftlog.client.routing.CallFailedException;
+import io.raftlog.client.routing.ClientClock;
 import io.raftlog.client.routing.Failure;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
@@ -23,14 +24,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings what a consumer reads in line with what its group assigned to it. Looking up start offsets, committing and
- * releasing happen in the background; partitions that are not affected are read meanwhile.
+ * Brings what a consumer reads in line with what its group assigned to it. Offset lookups, commits and releases run in
+ * the background, and unaffected partitions are read meanwhile.
  *
  * <p>Confined to the consumer's thread, except for {@link #held}.
  */
 final class AssignmentReconciler<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(AssignmentReconciler.class);
-    private static final long BETWEEN_LOOK_UPS_NANOS = Duration.ofMillis(100).toNanos();
+    private static final long LOOKUP_BACKOFF_NANOS = Duration.ofMillis(100).toNanos();
 
     private final GroupSession membership;
     private final PartitionReaders<K, V> reads;
@@ -38,10 +39,11 @@ final class AssignmentReconciler<K, V> {
     private final StartOffsets starts;
     private final OffsetCommits commits;
     private final GroupOptions options;
+    private final ClientClock clock;
     private final ConcurrentMap<TopicPartition, OwnedPartition> held;
 
-    private final List<LookUp> lookUps = new ArrayList<>();
-    private final Map<OwnedPartition, Leaving> leaving = new HashMap<>();
+    private final List<Lookup> lookups = new ArrayList<>();
+    private final Map<OwnedPartition, Revocation> revocations = new HashMap<>();
     private @Nullable Failure refused;
 
     AssignmentReconciler(
@@ -51,7 +53,8 @@ final class AssignmentReconciler<K, V> {
             StartOffsets starts,
             OffsetCommits commits,
             GroupOptions options,
-            ConcurrentMap<TopicPartition, OwnedPartition> held) {
+            ConcurrentMap<TopicPartition, OwnedPartition> held,
+            ClientClock clock) {
         this.membership = membership;
         this.reads = reads;
         this.work = work;
@@ -59,64 +62,68 @@ final class AssignmentReconciler<K, V> {
         this.commits = commits;
         this.options = options;
         this.held = held;
+        this.clock = clock;
     }
 
     /** The start offsets of newly assigned partitions, being looked up. */
-    private final class LookUp {
+    private final class Lookup {
         final Set<PartitionId> partitions;
-        CompletableFuture<List<StartOffsets.Start>> answer;
-        long againAtNanos;
+        CompletableFuture<List<StartOffsets.Start>> result;
+        long retryAtNanos;
 
-        LookUp(Set<PartitionId> partitions) {
+        Lookup(Set<PartitionId> partitions) {
             this.partitions = new HashSet<>(partitions);
-            this.answer = ask();
+            this.result = start();
         }
 
-        CompletableFuture<List<StartOffsets.Start>> ask() {
-            againAtNanos = System.nanoTime() + BETWEEN_LOOK_UPS_NANOS;
-            CompletableFuture<List<StartOffsets.Start>> asked = starts.of(Set.copyOf(partitions));
-            asked.whenComplete((found, thrown) -> reads.nudge());
-            return asked;
+        CompletableFuture<List<StartOffsets.Start>> start() {
+            retryAtNanos = clock.nanoTime() + LOOKUP_BACKOFF_NANOS;
+            CompletableFuture<List<StartOffsets.Start>> future = starts.of(Set.copyOf(partitions));
+            future.whenComplete((found, thrown) -> reads.wakeup());
+            return future;
         }
     }
 
     /** A revoked partition that is not released yet. */
-    private static final class Leaving {
+    private static final class Revocation {
         boolean lost;
 
         @Nullable
         CompletableFuture<Void> committed;
     }
 
-    /** Does what is possible without waiting. An exception of a listener is thrown at the end. */
-    void turn() {
+    /** Makes all progress that needs no waiting. If a listener throws, the exception is rethrown at the end. */
+    void reconcile() {
         Callbacks callbacks = new Callbacks();
         AssignmentChange change = membership.nextChange();
         while (change != null) {
             apply(change, callbacks);
             change = membership.nextChange();
         }
-        takeStarts(callbacks);
-        letGo(callbacks);
+        completeLookups(callbacks);
+        completeRevocations(callbacks);
         callbacks.throwFirst();
         if (refused != null) {
             throw new RefusedException(refused.refusal());
         }
     }
 
-    /** Whether something is in progress whose end does not wake the reader. */
-    boolean isUnsettled() {
-        return !lookUps.isEmpty() || !leaving.isEmpty();
+    /**
+     * Whether a lookup or a revocation is in progress. The consumer then polls more often, because not every step wakes
+     * it.
+     */
+    boolean isRebalancing() {
+        return !lookups.isEmpty() || !revocations.isEmpty();
     }
 
     private void apply(AssignmentChange change, Callbacks callbacks) {
         if (change instanceof AssignmentChange.Assigned assigned) {
-            lookUps.add(new LookUp(assigned.partitions()));
+            lookups.add(new Lookup(assigned.partitions()));
         } else if (change instanceof AssignmentChange.Revoked revoked) {
             releaseUnread(revoked.partitions());
             heldOf(revoked.partitions()).forEach(partition -> {
-                reads.withhold(partition.name());
-                leaving.put(partition, new Leaving());
+                reads.suspend(partition.name());
+                revocations.put(partition, new Revocation());
             });
         } else if (change instanceof AssignmentChange.Lost lost) {
             lost(lost, callbacks);
@@ -130,10 +137,10 @@ final class AssignmentReconciler<K, V> {
     /** Partitions without a known start offset were never read: there is nothing to commit. */
     private void releaseUnread(Set<PartitionId> partitions) {
         Set<PartitionId> unread = new HashSet<>();
-        for (LookUp lookUp : lookUps) {
-            partitions.stream().filter(lookUp.partitions::remove).forEach(unread::add);
+        for (Lookup lookup : lookups) {
+            partitions.stream().filter(lookup.partitions::remove).forEach(unread::add);
         }
-        lookUps.removeIf(lookUp -> lookUp.partitions.isEmpty());
+        lookups.removeIf(lookup -> lookup.partitions.isEmpty());
         if (!unread.isEmpty()) {
             membership.released(unread);
         }
@@ -150,57 +157,57 @@ final class AssignmentReconciler<K, V> {
         releaseUnread(lost.partitions());
         Set<TopicPartition> names = new LinkedHashSet<>();
         for (OwnedPartition partition : heldOf(lost.partitions())) {
-            reads.withhold(partition.name());
-            // Nothing of it is committed after this.
+            reads.suspend(partition.name());
+            // No offset of a lost partition may be committed.
             held.remove(partition.name());
-            leaving.computeIfAbsent(partition, first -> new Leaving()).lost = true;
+            revocations.computeIfAbsent(partition, first -> new Revocation()).lost = true;
             names.add(partition.name());
         }
         callbacks.call(options.listener()::lost, names);
     }
 
-    private void takeStarts(Callbacks callbacks) {
-        for (LookUp lookUp : List.copyOf(lookUps)) {
-            if (!lookUp.answer.isDone()) {
+    private void completeLookups(Callbacks callbacks) {
+        for (Lookup lookup : List.copyOf(lookups)) {
+            if (!lookup.result.isDone()) {
                 continue;
             }
-            if (lookUp.answer.isCompletedExceptionally()) {
-                if (System.nanoTime() - lookUp.againAtNanos >= 0) {
+            if (lookup.result.isCompletedExceptionally()) {
+                if (clock.nanoTime() - lookup.retryAtNanos >= 0) {
                     LOG.info(
                             "looking up the start offsets of {} failed, will retry: {}",
-                            lookUp.partitions,
-                            failureOf(lookUp.answer));
-                    lookUp.answer = lookUp.ask();
+                            lookup.partitions,
+                            failureOf(lookup.result));
+                    lookup.result = lookup.start();
                 }
                 continue;
             }
-            Set<TopicPartition> begun = new LinkedHashSet<>();
+            Set<TopicPartition> started = new LinkedHashSet<>();
             Map<OwnedPartition, Long> found = new HashMap<>();
-            for (StartOffsets.Start start : lookUp.answer.join()) {
+            for (StartOffsets.Start start : lookup.result.join()) {
                 OwnedPartition partition = start.partition();
-                boolean wanted = lookUp.partitions.contains(partition.id());
+                boolean wanted = lookup.partitions.contains(partition.id());
                 // A topic that was deleted and created again has the same name; the old partitions must be released
                 // first.
                 if (wanted && !reads.partitions().contains(partition.name())) {
-                    lookUp.partitions.remove(partition.id());
+                    lookup.partitions.remove(partition.id());
                     reads.begin(partition.name(), partition.topic(), start.offset());
                     held.put(partition.name(), partition);
-                    begun.add(partition.name());
+                    started.add(partition.name());
                     if (start.found()) {
                         found.put(partition, start.offset());
                     }
                 }
             }
-            if (lookUp.partitions.isEmpty()) {
-                lookUps.remove(lookUp);
+            if (lookup.partitions.isEmpty()) {
+                lookups.remove(lookup);
             }
-            keepStarts(found);
-            callbacks.call(options.listener()::assigned, begun);
+            commitStartOffsets(found);
+            callbacks.call(options.listener()::assigned, started);
         }
     }
 
     /** Commits the start offset that was looked up: the next owner must begin at the same one. */
-    private void keepStarts(Map<OwnedPartition, Long> found) {
+    private void commitStartOffsets(Map<OwnedPartition, Long> found) {
         if (!found.isEmpty()) {
             commits.commit(found, false).whenComplete((done, thrown) -> {
                 if (thrown != null) {
@@ -214,34 +221,34 @@ final class AssignmentReconciler<K, V> {
         return String.valueOf(failed.handle((value, thrown) -> thrown).join().getMessage());
     }
 
-    private void letGo(Callbacks callbacks) {
-        List<OwnedPartition> stopped = leaving.entrySet().stream()
+    private void completeRevocations(Callbacks callbacks) {
+        List<OwnedPartition> stopped = revocations.entrySet().stream()
                 .filter(each -> each.getValue().committed == null || each.getValue().lost)
                 .map(Map.Entry::getKey)
-                .filter(partition -> work.letGo(partition.name()))
+                .filter(partition -> work.drain(partition.name()))
                 .toList();
-        commitLast(stopped.stream().filter(each -> !leavingOf(each).lost).toList(), callbacks);
-        List<OwnedPartition> gone = leaving.entrySet().stream()
+        commitLast(stopped.stream().filter(each -> !revocationOf(each).lost).toList(), callbacks);
+        List<OwnedPartition> released = revocations.entrySet().stream()
                 .filter(each -> each.getValue().lost ? stopped.contains(each.getKey()) : isCommitted(each.getValue()))
                 .map(Map.Entry::getKey)
                 .toList();
-        gone.forEach(this::end);
-        if (!gone.isEmpty()) {
+        released.forEach(this::end);
+        if (!released.isEmpty()) {
             Set<PartitionId> ids = new HashSet<>();
-            gone.forEach(partition -> ids.add(partition.id()));
+            released.forEach(partition -> ids.add(partition.id()));
             membership.released(ids);
         }
     }
 
-    private Leaving leavingOf(OwnedPartition partition) {
-        Leaving found = leaving.get(partition);
+    private Revocation revocationOf(OwnedPartition partition) {
+        Revocation found = revocations.get(partition);
         if (found == null) {
             throw new IllegalStateException(partition + " is not leaving");
         }
         return found;
     }
 
-    private static boolean isCommitted(Leaving partition) {
+    private static boolean isCommitted(Revocation partition) {
         return partition.committed != null && partition.committed.isDone();
     }
 
@@ -253,7 +260,7 @@ final class AssignmentReconciler<K, V> {
         partitions.forEach(partition -> names.add(partition.name()));
         callbacks.call(options.listener()::revoked, names);
         CompletableFuture<Void> committed =
-                commits.commit(options.commitsByItself() ? committable(partitions) : Map.of(), false);
+                commits.commit(options.autoCommit() ? committable(partitions) : Map.of(), false);
         committed.whenComplete((done, thrown) -> {
             if (thrown != null) {
                 LOG.warn(
@@ -261,15 +268,15 @@ final class AssignmentReconciler<K, V> {
                         names,
                         CallFailedException.failureOf(thrown));
             }
-            reads.nudge();
+            reads.wakeup();
         });
-        partitions.forEach(partition -> leavingOf(partition).committed = committed);
+        partitions.forEach(partition -> revocationOf(partition).committed = committed);
     }
 
     /** Like {@link #committable}, without revoked partitions: after their last commit they belong to another member. */
-    Map<OwnedPartition, Long> committableOfThoseThatStay() {
+    Map<OwnedPartition, Long> committableUnlessRevoked() {
         return committable(held.values().stream()
-                .filter(partition -> !leaving.containsKey(partition))
+                .filter(partition -> !revocations.containsKey(partition))
                 .toList());
     }
 
@@ -290,7 +297,7 @@ final class AssignmentReconciler<K, V> {
     }
 
     private void end(OwnedPartition partition) {
-        leaving.remove(partition);
+        revocations.remove(partition);
         reads.end(partition.name());
         work.ended(partition.name());
         held.remove(partition.name(), partition);

@@ -1,10 +1,11 @@
 package io.raftlog.client.internal;
 
 import io.raftlog.client.group.CoordinatorClient;
-import io.raftlog.client.group.GroupSession;
 import io.raftlog.client.group.MemberIdentity;
+import io.raftlog.client.group.Membership;
 import io.raftlog.client.group.OpenTransaction;
 import io.raftlog.client.routing.CallFailedException;
+import io.raftlog.client.routing.ClientTimer;
 import io.raftlog.client.routing.Failure;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
@@ -13,8 +14,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -24,41 +23,44 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 final class GroupCommits implements OffsetCommits {
-    private static final int ATTEMPTS = 5;
-    private static final int ATTEMPTS_WITHOUT_LEADER = 50;
-    private static final Executor LATER = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+    private static final int MAX_STALE_EPOCH_ATTEMPTS = 5;
+    private static final int MAX_RETRIABLE_ATTEMPTS = 50;
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(100);
 
     private final CoordinatorClient coordinator;
-    private final GroupSession membership;
+    private final Membership membership;
     private final Predicate<OwnedPartition> stillHeld;
-    private final Duration patience;
+    private final Duration timeout;
+    private final ClientTimer timer;
     private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
 
     /**
      * @param stillHeld whether the member has had the partition without interruption; called from any thread
-     * @param patience how long a commit is retried
+     * @param timeout how long a commit is retried
      */
     GroupCommits(
             CoordinatorClient coordinator,
-            GroupSession membership,
+            Membership membership,
             Predicate<OwnedPartition> stillHeld,
-            Duration patience) {
+            Duration timeout,
+            ClientTimer timer) {
         this.coordinator = coordinator;
         this.membership = membership;
         this.stillHeld = stillHeld;
-        this.patience = patience;
+        this.timeout = timeout;
+        this.timer = timer;
     }
 
-    /** Offsets that were not refused are committed. */
+    /** If some partitions are refused, the offsets of the others are still committed. */
     @Override
     public CompletableFuture<Void> commit(Map<OwnedPartition, Long> offsets, boolean rewind) {
         return commit(offsets, (identity, byId) -> coordinator.commit(identity, byId, rewind));
     }
 
     /**
-     * Commits the offsets only if the member has had all their partitions without interruption. One that lost a partition
-     * and got it back has dropped its output, and reads the records again. Its earlier offsets would skip them, and its
-     * earlier transaction would repeat their output.
+     * Commits the offsets only if the member has had all their partitions without interruption. A member that lost a
+     * partition and got it back has dropped its output, and reads the records again. Its earlier offsets would skip
+     * them, and its earlier transaction would repeat their output.
      *
      * @param transaction committed together with the offsets; null if the records have no output
      */
@@ -100,12 +102,12 @@ final class GroupCommits implements OffsetCommits {
     CompletableFuture<Map<OwnedPartition, Long>> committed(Collection<OwnedPartition> partitions) {
         // In this order: the member joins again only after it has released what it lost.
         MemberIdentity identity = membership.identity();
-        Map<PartitionId, OwnedPartition> mine = new HashMap<>();
-        partitions.stream().filter(stillHeld).forEach(partition -> mine.put(partition.id(), partition));
-        return coordinator.committed(identity, mine.keySet()).thenApply(found -> {
+        Map<PartitionId, OwnedPartition> owned = new HashMap<>();
+        partitions.stream().filter(stillHeld).forEach(partition -> owned.put(partition.id(), partition));
+        return coordinator.committed(identity, owned.keySet()).thenApply(found -> {
             Map<OwnedPartition, Long> offsets = new HashMap<>();
             found.forEach((id, committed) -> {
-                OwnedPartition partition = mine.get(id);
+                OwnedPartition partition = owned.get(id);
                 if (partition != null) {
                     offsets.put(partition, committed.offset().orElse(0L));
                 }
@@ -122,7 +124,7 @@ final class GroupCommits implements OffsetCommits {
     /** One commit, with its retries. */
     private final class Commit {
         private final Request request;
-        private final long deadlineNanos = System.nanoTime() + patience.toNanos();
+        private final long deadlineNanos = timer.clock().nanoTime() + timeout.toNanos();
         /** Whether an earlier attempt may have committed the offsets that are left. */
         private volatile boolean inDoubt;
 
@@ -136,35 +138,36 @@ final class GroupCommits implements OffsetCommits {
             return request.send(membership.identity(), byId)
                     .handle((refused, thrown) -> {
                         if (thrown == null) {
-                            return settled(offsets, refused, attempt);
+                            return onResponse(offsets, refused, attempt);
                         }
                         Failure failure = combined(CallFailedException.failureOf(thrown));
                         if (failure.code() == ErrorCode.STALE_MEMBER_EPOCH
-                                && mayGoOn(attempt, ATTEMPTS)
+                                && mayRetry(attempt, MAX_STALE_EPOCH_ATTEMPTS)
                                 && offsets.keySet().stream().allMatch(stillHeld)) {
-                            return again(offsets, attempt, failure);
+                            return retryWithNewEpoch(offsets, attempt, failure);
                         }
                         return CompletableFuture.<Void>failedFuture(new CallFailedException(failure));
                     })
                     .thenCompose(result -> result);
         }
 
-        /** The epoch changes with every rebalance; being one behind does not mean that the member is fenced. */
-        private CompletableFuture<Void> again(Map<OwnedPartition, Long> offsets, int attempt, Failure failure) {
+        /** The epoch changes with every rebalance, so a stale epoch does not prove that the member is fenced. */
+        private CompletableFuture<Void> retryWithNewEpoch(
+                Map<OwnedPartition, Long> offsets, int attempt, Failure failure) {
             return membership
                     .confirm()
                     .thenCompose(known ->
-                            membership.takesPart() && offsets.keySet().stream().allMatch(stillHeld)
+                            membership.isMember() && offsets.keySet().stream().allMatch(stillHeld)
                                     ? attempt(offsets, attempt + 1)
                                     : CompletableFuture.failedFuture(new CallFailedException(failure)));
         }
 
-        private CompletableFuture<Void> settled(
+        private CompletableFuture<Void> onResponse(
                 Map<OwnedPartition, Long> offsets, Map<PartitionId, Failure> refused, int attempt) {
-            Map<OwnedPartition, Long> left = new HashMap<>();
+            Map<OwnedPartition, Long> remaining = new HashMap<>();
             offsets.forEach((partition, offset) -> {
                 if (refused.containsKey(partition.id())) {
-                    left.put(partition, offset);
+                    remaining.put(partition, offset);
                 } else {
                     partition.committed(offset);
                 }
@@ -178,12 +181,16 @@ final class GroupCommits implements OffsetCommits {
                     .orElseGet(() -> refused.values().iterator().next()));
             if (first.code() == ErrorCode.PARTITION_NOT_OWNED
                     && offsets.keySet().stream().anyMatch(stillHeld)) {
-                // The member must find out that it has lost the partition.
+                // A full heartbeat revokes the partition from this member.
                 membership.confirm();
             }
-            // The group can confirm a partition only while that has a leader.
-            if (first.code().retriable() && mayGoOn(attempt, ATTEMPTS_WITHOUT_LEADER)) {
-                return CompletableFuture.runAsync(() -> {}, LATER).thenCompose(waited -> attempt(left, attempt + 1));
+            // The coordinator validates an offset at the partition's leader, which may be unavailable during an
+            // election.
+            if (first.code().retriable() && mayRetry(attempt, MAX_RETRIABLE_ATTEMPTS)) {
+                CompletableFuture<Void> backoff = new CompletableFuture<>();
+                Runnable resume = () -> backoff.complete(null);
+                timer.later(RETRY_BACKOFF, resume, resume);
+                return backoff.thenCompose(elapsed -> attempt(remaining, attempt + 1));
             }
             return CompletableFuture.failedFuture(new CallFailedException(first));
         }
@@ -193,8 +200,8 @@ final class GroupCommits implements OffsetCommits {
             return inDoubt ? last.unknown() : last;
         }
 
-        private boolean mayGoOn(int attempt, int most) {
-            return attempt < most && deadlineNanos - System.nanoTime() > 0;
+        private boolean mayRetry(int attempt, int maxAttempts) {
+            return attempt < maxAttempts && deadlineNanos - timer.clock().nanoTime() > 0;
         }
     }
 }

@@ -9,14 +9,14 @@ import java.util.function.Function;
  * The group settings of a consumer.
  *
  * @param commitInterval how often processed offsets are committed automatically; zero for never
- * @param commits what commits them, made from the usual way
+ * @param commits creates the committer from the plain one, for example to add transactions
  */
 record GroupOptions(
         StartFrom start,
         Duration commitInterval,
         RebalanceListener listener,
         Function<GroupCommits, OffsetCommits> commits) {
-    boolean commitsByItself() {
+    boolean autoCommit() {
         return !commitInterval.isZero();
     }
 }

@@ -25,7 +25,7 @@ import java.util.function.Function;
  * <p>Thread-safe.
  */
 final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
-    /** What becomes of records that the handler is done with. */
+    /** Handles records after the handler's last attempt. */
     interface Results<K, V> {
         /** A record has failed for the last time. If this throws, the subscription stops. */
         void failed(ConsumerRecord<K, V> record, int attempts, Throwable why) throws Exception;
@@ -53,8 +53,8 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
     // Guarded by this object's monitor, like the queue.
     private long permits;
     private boolean stopped;
-    private long wakeAtNanos;
-    private boolean wakePlanned;
+    private long retryAtNanos;
+    private boolean retryScheduled;
 
     /**
      * @param laneOf records of a partition with equal lanes stay in order
@@ -102,7 +102,7 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
     }
 
     @Override
-    public void polled() {}
+    public void onPollStart() {}
 
     @Override
     public synchronized void delivered(ConsumerRecords<K, V> records) {
@@ -114,9 +114,9 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
 
     private synchronized void dispatch() {
         while (!stopped && permits > 0) {
-            Optional<Task<ConsumerRecord<K, V>>> next = work.next(System.nanoTime());
+            Optional<Task<ConsumerRecord<K, V>>> next = work.next(timer.clock().nanoTime());
             if (next.isEmpty()) {
-                planRetry();
+                scheduleRetry();
                 return;
             }
             if (permits != Long.MAX_VALUE) {
@@ -126,18 +126,18 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
         }
     }
 
-    private void planRetry() {
+    private void scheduleRetry() {
         OptionalLong due = work.nextRetryNanos();
-        if (due.isEmpty() || (wakePlanned && wakeAtNanos - due.getAsLong() <= 0)) {
+        if (due.isEmpty() || (retryScheduled && retryAtNanos - due.getAsLong() <= 0)) {
             return;
         }
-        wakePlanned = true;
-        wakeAtNanos = due.getAsLong();
+        retryScheduled = true;
+        retryAtNanos = due.getAsLong();
         timer.later(
-                Duration.ofNanos(Math.max(0, wakeAtNanos - System.nanoTime())),
+                Duration.ofNanos(Math.max(0, retryAtNanos - timer.clock().nanoTime())),
                 () -> {
                     synchronized (this) {
-                        wakePlanned = false;
+                        retryScheduled = false;
                     }
                     dispatch();
                 },
@@ -151,8 +151,8 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
         } catch (Exception e) {
             failed(task, e);
         } catch (Error e) {
-            // An error like this would hit the next attempt, and other records, too.
-            giveUp(task, e);
+            // An Error is not retried: it would affect the next attempt and other records, too.
+            abort(task, e);
             throw e;
         }
     }
@@ -164,7 +164,7 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
             synchronized (this) {
                 // The retry needs no new permit.
                 permits = permits == Long.MAX_VALUE ? permits : permits + 1;
-                work.park(task, System.nanoTime(), delay.toNanos());
+                work.park(task, timer.clock().nanoTime(), delay.toNanos());
             }
             settled(task.partition());
             return;
@@ -173,14 +173,14 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
             results.failed(task.record(), task.attempts(), why);
             finished(task);
         } catch (Exception e) {
-            giveUp(task, e);
+            abort(task, e);
         }
     }
 
-    private void giveUp(Task<ConsumerRecord<K, V>> task, Throwable why) {
+    private void abort(Task<ConsumerRecord<K, V>> task, Throwable why) {
         synchronized (this) {
             stopped = true;
-            work.park(task, System.nanoTime(), 0);
+            work.park(task, timer.clock().nanoTime(), 0);
         }
         stop.accept(why);
         settled(task.partition());
@@ -188,19 +188,19 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
 
     private void finished(Task<ConsumerRecord<K, V>> task) {
         synchronized (this) {
-            work.done(task, System.nanoTime());
+            work.done(task, timer.clock().nanoTime());
         }
         settled(task.partition());
     }
 
     private void settled(TopicPartition partition) {
-        boolean waitedFor;
+        boolean wakeReader;
         synchronized (this) {
-            waitedFor = work.isLeaving(partition) || work.inHand(partition) == resumeAt;
+            wakeReader = work.isLeaving(partition) || work.inFlight(partition) == resumeAt;
             dispatch();
             notifyAll();
         }
-        if (waitedFor) {
+        if (wakeReader) {
             progressed.run();
         }
     }
@@ -231,8 +231,8 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
     }
 
     /** How many records of the partition were delivered and are still held in memory. */
-    synchronized int inHand(TopicPartition partition) {
-        return work.inHand(partition) + results.held(partition);
+    synchronized int inFlight(TopicPartition partition) {
+        return work.inFlight(partition) + results.held(partition);
     }
 
     @Override
@@ -246,8 +246,8 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
     }
 
     @Override
-    public synchronized boolean letGo(TopicPartition partition) {
-        return work.letGo(partition);
+    public synchronized boolean drain(TopicPartition partition) {
+        return work.drain(partition);
     }
 
     @Override
@@ -262,9 +262,9 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
     }
 
     @Override
-    public synchronized Map<TopicPartition, InHand> inHand() {
-        Map<TopicPartition, InHand> oldest = new HashMap<>();
-        work.oldest().forEach(task -> oldest.put(task.partition(), new InHand(task.offset(), task.begunNanos())));
+    public synchronized Map<TopicPartition, InFlight> inFlight() {
+        Map<TopicPartition, InFlight> oldest = new HashMap<>();
+        work.oldest().forEach(task -> oldest.put(task.partition(), new InFlight(task.offset(), task.startedNanos())));
         return oldest;
     }
 }

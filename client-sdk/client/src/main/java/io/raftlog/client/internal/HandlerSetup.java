@@ -25,33 +25,24 @@ record HandlerSetup<K, V>(
         Function<ConsumerRecord<K, V>, Object> laneOf,
         HandlerOptions options,
         long permits) {
-    private static final AtomicInteger NUMBERS = new AtomicInteger();
+    private static final AtomicInteger THREAD_IDS = new AtomicInteger();
 
     /** Creates the group member that reads for the handler. */
     interface MemberFactory<K, V> {
         SubscribedConsumer<K, V> join(HandlerProcessing<K, V> work, Set<AutoCloseable> owner);
     }
 
-    HandlerSubscription<K, V> begin(
-            DeadLetters<K, V> deadLetters,
-            MemberFactory<K, V> members,
-            ClientTimer timer,
-            Set<AutoCloseable> open,
-            String groupId) {
-        return prepare(deadLetters, deadLetters, members, timer, open, groupId).begin();
-    }
-
     HandlerSubscription<K, V> prepare(
             Results<K, V> results,
-            AutoCloseable atTheEnd,
+            AutoCloseable resource,
             MemberFactory<K, V> members,
             ClientTimer timer,
             Set<AutoCloseable> open,
             String groupId) {
-        String name = "raftlog-handler-" + groupId + "-" + NUMBERS.incrementAndGet();
+        String name = "raftlog-handler-" + groupId + "-" + THREAD_IDS.incrementAndGet();
         CompletableFuture<Void> cause = new CompletableFuture<>();
         ExecutorService workers = Executors.newFixedThreadPool(options.concurrency(), DaemonThreads.named(name));
-        int resumeAt = options.maxInHand() / 2;
+        int resumeAt = options.maxInFlight() / 2;
         HandlerProcessing<K, V> work = new HandlerProcessing<>(
                 options.concurrency(),
                 laneOf,
@@ -67,7 +58,7 @@ record HandlerSetup<K, V>(
             // The subscription owns the consumer and closes it.
             SubscribedConsumer<K, V> consumer = members.join(work, ConcurrentHashMap.newKeySet());
             return new HandlerSubscription<>(
-                    consumer, work, workers, options.maxInHand(), resumeAt, open, cause, atTheEnd, name);
+                    consumer, work, workers, options.maxInFlight(), resumeAt, open, cause, resource, name);
         } catch (RuntimeException e) {
             workers.shutdown();
             throw e;

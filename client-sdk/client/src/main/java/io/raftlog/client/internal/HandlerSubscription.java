@@ -14,16 +14,16 @@ import org.slf4j.LoggerFactory;
 /** A group member that passes its records to a handler: one thread reads, others process. */
 final class HandlerSubscription<K, V> implements Subscription {
     private static final Logger LOG = LoggerFactory.getLogger(HandlerSubscription.class);
-    /** Partitions that had too many records in hand are looked at again after this time. */
-    private static final Duration POLL = Duration.ofMillis(100);
+    /** How often paused partitions are checked for whether they may resume. */
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     private final SubscribedConsumer<K, V> consumer;
     private final HandlerProcessing<K, V> work;
     private final ExecutorService workers;
-    private final int maxInHand;
+    private final int maxInFlight;
     private final int resumeAt;
     private final Set<AutoCloseable> open;
-    private final AutoCloseable deadLetters;
+    private final AutoCloseable resource;
     private final String name;
     private final Set<TopicPartition> full = new HashSet<>();
     private final CompletableFuture<Void> cause;
@@ -31,26 +31,26 @@ final class HandlerSubscription<K, V> implements Subscription {
 
     /**
      * @param cause completes with the reason when processing must stop
-     * @param deadLetters closed at the end
+     * @param resource closed at the end
      */
     HandlerSubscription(
             SubscribedConsumer<K, V> consumer,
             HandlerProcessing<K, V> work,
             ExecutorService workers,
-            int maxInHand,
+            int maxInFlight,
             int resumeAt,
             Set<AutoCloseable> open,
             CompletableFuture<Void> cause,
-            AutoCloseable deadLetters,
+            AutoCloseable resource,
             String name) {
         this.consumer = consumer;
         this.work = work;
         this.workers = workers;
-        this.maxInHand = maxInHand;
+        this.maxInFlight = maxInFlight;
         this.resumeAt = resumeAt;
         this.open = open;
         this.cause = cause;
-        this.deadLetters = deadLetters;
+        this.resource = resource;
         this.name = name;
         work.onProgress(consumer::wakeup);
     }
@@ -68,12 +68,12 @@ final class HandlerSubscription<K, V> implements Subscription {
     private void read() {
         try {
             while (!cause.isDone()) {
-                holdBack();
-                consumer.poll(POLL);
+                applyBackpressure();
+                consumer.poll(POLL_INTERVAL);
             }
         } catch (Throwable e) {
-            // Errors too: if this thread died silently, heartbeats would go on and the partitions would stay assigned
-            // here.
+            // Errors are caught too. If this thread died silently, heartbeats would continue and the member would keep
+            // its partitions.
             cause.completeExceptionally(e);
         }
         try {
@@ -94,14 +94,14 @@ final class HandlerSubscription<K, V> implements Subscription {
     }
 
     /** Pauses partitions with too many unfinished records. */
-    private void holdBack() {
+    private void applyBackpressure() {
         Set<TopicPartition> assigned = consumer.assignment();
         full.retainAll(assigned);
         for (TopicPartition partition : assigned) {
-            int inHand = work.inHand(partition);
-            if (inHand >= maxInHand && full.add(partition)) {
+            int inFlight = work.inFlight(partition);
+            if (inFlight >= maxInFlight && full.add(partition)) {
                 consumer.pause(Set.of(partition));
-            } else if (inHand <= resumeAt && full.remove(partition)) {
+            } else if (inFlight <= resumeAt && full.remove(partition)) {
                 consumer.resume(Set.of(partition));
             }
         }
@@ -115,9 +115,9 @@ final class HandlerSubscription<K, V> implements Subscription {
         } finally {
             workers.shutdown();
             try {
-                deadLetters.close();
+                resource.close();
             } catch (Exception e) {
-                LOG.warn("closing the dead letter producer failed", e);
+                LOG.warn("closing the producer of a subscription failed", e);
             }
         }
     }

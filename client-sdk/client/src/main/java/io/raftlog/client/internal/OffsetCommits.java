@@ -3,7 +3,7 @@ package io.raftlog.client.internal;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** Commits the offsets of a group member, one commit after the other and in the order of the calls. */
+/** Commits the offsets of a group member, one commit at a time, in the order of the calls. */
 interface OffsetCommits {
     /**
      * Completes once the offsets are committed, and all commits before have ended. Fails with the first refusal.

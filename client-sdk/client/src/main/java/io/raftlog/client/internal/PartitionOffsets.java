@@ -7,6 +7,7 @@ import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.Failures;
 import io.raftlog.client.routing.OffsetQuery;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.v1.ListedOffset;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -15,7 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Asks the leaders of partitions for offsets, all at the same time, and waits for the answers. */
+/** Looks up offsets at the partition leaders, in parallel, and blocks for the results. */
 final class PartitionOffsets {
     private final ClusterRouter router;
 
@@ -30,26 +31,26 @@ final class PartitionOffsets {
 
     Map<TopicPartition, Long> startOf(StartFrom start, Collection<TopicPartition> partitions) {
         if (start instanceof StartFrom.Beginning) {
-            return ask(new OffsetQuery.Earliest(), partitions);
+            return lookUp(new OffsetQuery.Earliest(), partitions);
         } else if (start instanceof StartFrom.End) {
-            return ask(new OffsetQuery.Latest(), partitions);
+            return lookUp(new OffsetQuery.Latest(), partitions);
         } else if (start instanceof StartFrom.At at) {
             Map<TopicPartition, Long> found =
-                    ask(new OffsetQuery.AtTime(at.time().toEpochMilli()), partitions);
+                    lookUp(new OffsetQuery.AtTime(at.time().toEpochMilli()), partitions);
             Collection<TopicPartition> tooEarly = found.entrySet().stream()
                     .filter(each -> each.getValue() < 0)
                     .map(Map.Entry::getKey)
                     .toList();
-            found.putAll(ask(new OffsetQuery.Latest(), tooEarly));
+            found.putAll(lookUp(new OffsetQuery.Latest(), tooEarly));
             return found;
         }
         throw new AssertionError(start);
     }
 
-    Map<TopicPartition, Long> ask(OffsetQuery query, Collection<TopicPartition> partitions) {
+    Map<TopicPartition, Long> lookUp(OffsetQuery query, Collection<TopicPartition> partitions) {
         Map<TopicPartition, OffsetQuery> queries = new LinkedHashMap<>();
         partitions.forEach(each -> queries.put(each, query));
-        return collect(queries, OffsetQuery.Answer::offset);
+        return collect(queries, ListedOffset::getOffset);
     }
 
     Map<TopicPartition, Optional<OffsetAndTimestamp>> atTimes(Map<TopicPartition, Instant> times) {
@@ -57,21 +58,21 @@ final class PartitionOffsets {
         times.forEach((each, time) -> queries.put(each, new OffsetQuery.AtTime(time.toEpochMilli())));
         return collect(
                 queries,
-                answer -> answer.offset() < 0
+                response -> response.getOffset() < 0
                         ? Optional.empty()
-                        : Optional.of(new OffsetAndTimestamp(answer.offset(), answer.timestamp())));
+                        : Optional.of(new OffsetAndTimestamp(response.getOffset(), response.getTimestamp())));
     }
 
     private <T> Map<TopicPartition, T> collect(
-            Map<TopicPartition, OffsetQuery> queries, Function<OffsetQuery.Answer, T> result) {
-        Map<TopicPartition, CompletableFuture<OffsetQuery.Answer>> asked = new LinkedHashMap<>();
-        queries.forEach((each, query) -> asked.put(
+            Map<TopicPartition, OffsetQuery> queries, Function<ListedOffset, T> result) {
+        Map<TopicPartition, CompletableFuture<ListedOffset>> futures = new LinkedHashMap<>();
+        queries.forEach((each, query) -> futures.put(
                 each,
                 router.metadata()
                         .topicOf(each)
                         .thenCompose(topic -> router.offset(topic.partitionId(each.partition()), query))));
-        Map<TopicPartition, T> answers = new LinkedHashMap<>();
-        asked.forEach((each, answer) -> answers.put(each, result.apply(Failures.await(answer))));
-        return answers;
+        Map<TopicPartition, T> results = new LinkedHashMap<>();
+        futures.forEach((each, response) -> results.put(each, result.apply(Failures.await(response))));
+        return results;
     }
 }

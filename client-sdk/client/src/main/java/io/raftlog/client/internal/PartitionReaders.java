@@ -4,8 +4,8 @@ import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.ConsumerRecords;
 import io.raftlog.client.OnTruncated;
 import io.raftlog.client.Serde;
+import io.raftlog.client.consumer.FetchEvent;
 import io.raftlog.client.consumer.FetchSettings;
-import io.raftlog.client.consumer.FetchedData;
 import io.raftlog.client.consumer.Fetcher;
 import io.raftlog.client.consumer.PartitionReader;
 import io.raftlog.client.error.OffsetOutOfRangeException;
@@ -26,7 +26,7 @@ import java.util.Set;
 /**
  * The partitions that a consumer reads, with a fetcher that prefetches.
  *
- * <p>Confined to the consumer's thread, except for {@link #nudge} and {@link #close}.
+ * <p>Confined to the consumer's thread, except for {@link #wakeup} and {@link #close}.
  */
 final class PartitionReaders<K, V> {
     /** The settings that concern reading. */
@@ -37,7 +37,7 @@ final class PartitionReaders<K, V> {
     private final Serde<K> keys;
     private final Serde<V> values;
 
-    /** In the order in which they are served next. */
+    /** In round-robin order: the first partition is served next. */
     private final Map<TopicPartition, Read> reads = new LinkedHashMap<>();
 
     private long generations;
@@ -54,7 +54,7 @@ final class PartitionReaders<K, V> {
         final CachedTopic topic;
         final PartitionReader reader;
         boolean paused;
-        boolean withheld;
+        boolean suspended;
 
         Read(TopicPartition name, CachedTopic topic, PartitionReader reader) {
             this.name = name;
@@ -62,8 +62,8 @@ final class PartitionReaders<K, V> {
             this.reader = reader;
         }
 
-        boolean isSilent() {
-            return paused || withheld;
+        boolean isPaused() {
+            return paused || suspended;
         }
     }
 
@@ -82,8 +82,8 @@ final class PartitionReaders<K, V> {
     }
 
     /** Returns no more records of the partition. Its position stays available. */
-    void withhold(TopicPartition partition) {
-        orThrow(partition).withheld = true;
+    void suspend(TopicPartition partition) {
+        require(partition).suspended = true;
         fetcher.stop(partition);
     }
 
@@ -92,20 +92,20 @@ final class PartitionReaders<K, V> {
     }
 
     CachedTopic topicOf(TopicPartition partition) {
-        return orThrow(partition).topic;
+        return require(partition).topic;
     }
 
     void seek(TopicPartition partition, long offset) {
-        Read target = orThrow(partition);
-        // A generation must never repeat for a partition, or late answers would be accepted.
+        Read target = require(partition);
+        // A generation must never repeat for a partition, or late responses would be accepted.
         target.reader.seek(offset, ++generations);
-        if (!target.withheld) {
+        if (!target.suspended) {
             fetcher.read(partition, target.topic, generations, offset);
         }
     }
 
     long position(TopicPartition partition) {
-        return orThrow(partition).reader.position();
+        return require(partition).reader.position();
     }
 
     /** See {@link PartitionReader#nextAfter}. */
@@ -114,15 +114,15 @@ final class PartitionReaders<K, V> {
         return read == null ? offset : read.reader.nextAfter(offset);
     }
 
-    void pause(TopicPartition partition, boolean now) {
-        orThrow(partition).paused = now;
+    void pause(TopicPartition partition, boolean paused) {
+        require(partition).paused = paused;
     }
 
     void requireAll(Iterable<TopicPartition> partitions) {
-        partitions.forEach(this::orThrow);
+        partitions.forEach(this::require);
     }
 
-    private Read orThrow(TopicPartition partition) {
+    private Read require(TopicPartition partition) {
         Read found = reads.get(partition);
         if (found == null) {
             throw new IllegalStateException(partition + " is not assigned; assigned are " + reads.keySet());
@@ -132,53 +132,53 @@ final class PartitionReaders<K, V> {
 
     /** The records that have arrived; waits at most {@code wait} if there are none. */
     ConsumerRecords<K, V> next(Duration wait) throws InterruptedException {
-        takeArrivals(wait);
-        throwProblems();
+        drainEvents(wait);
+        throwErrors();
         return read();
     }
 
     /** Makes {@link #next} return at once. */
-    void nudge() {
+    void wakeup() {
         fetcher.wakeup();
     }
 
     void close() {
         fetcher.close();
-        nudge();
+        wakeup();
     }
 
-    /** Waits for one arrival, then takes all that are there. */
-    private void takeArrivals(Duration timeout) throws InterruptedException {
-        FetchedData arrival = fetcher.next(timeout);
-        while (arrival != null) {
-            dispatch(arrival);
-            arrival = fetcher.next(Duration.ZERO);
+    /** Waits for one event, then drains the queue. */
+    private void drainEvents(Duration timeout) throws InterruptedException {
+        FetchEvent event = fetcher.next(timeout);
+        while (event != null) {
+            dispatch(event);
+            event = fetcher.next(Duration.ZERO);
         }
     }
 
-    private void dispatch(FetchedData arrival) {
-        if (arrival instanceof FetchedData.Batches batches) {
+    private void dispatch(FetchEvent event) {
+        if (event instanceof FetchEvent.Batches batches) {
             Read target = reads.get(batches.partition());
             if (target != null) {
                 target.reader.accept(batches);
             }
-        } else if (arrival instanceof FetchedData.Problem problem) {
-            Read target = reads.get(problem.partition());
+        } else if (event instanceof FetchEvent.Failed error) {
+            Read target = reads.get(error.partition());
             if (target != null) {
-                target.reader.accept(problem);
+                target.reader.accept(error);
             }
-        } else if (!(arrival instanceof FetchedData.Wakeup)) {
-            throw new AssertionError(arrival);
+        } else if (!(event instanceof FetchEvent.Wakeup)) {
+            throw new AssertionError(event);
         }
     }
 
-    private void throwProblems() {
+    private void throwErrors() {
         for (Read each : List.copyOf(reads.values())) {
-            Optional<FetchedData.Problem> problem = each.reader.problem();
-            if (problem.isPresent() && !each.isSilent()) {
+            Optional<FetchEvent.Failed> error = each.reader.error();
+            if (error.isPresent() && !each.isPaused()) {
                 long position = each.reader.position();
                 // Fetching starts again, so that a later poll can succeed.
-                FetchedData.Problem why = problem.get();
+                FetchEvent.Failed why = error.get();
                 if (why.failure().code() != ErrorCode.OFFSET_OUT_OF_RANGE) {
                     seek(each.name, position);
                     throw new RefusedException(why.failure().refusal());
@@ -188,7 +188,7 @@ final class PartitionReaders<K, V> {
         }
     }
 
-    private void outOfRange(TopicPartition partition, long position, FetchedData.Problem why) {
+    private void outOfRange(TopicPartition partition, long position, FetchEvent.Failed why) {
         switch (options.onTruncated()) {
             case EARLIEST -> seek(partition, why.logStartOffset());
             case LATEST -> seek(partition, why.highWatermark());
@@ -201,22 +201,22 @@ final class PartitionReaders<K, V> {
 
     private ConsumerRecords<K, V> read() {
         Map<TopicPartition, List<ConsumerRecord<K, V>>> read = new LinkedHashMap<>();
-        int left = options.maxPollRecords();
+        int remaining = options.maxPollRecords();
         for (Read each : List.copyOf(reads.values())) {
-            if (left == 0) {
+            if (remaining == 0) {
                 break;
             }
-            if (!each.isSilent()) {
+            if (!each.isPaused()) {
                 List<ConsumerRecord<K, V>> records = new ArrayList<>();
-                left -= each.reader.read(
-                        left,
+                remaining -= each.reader.read(
+                        remaining,
                         (record, epoch) -> records.add(new ConsumerRecord<>(each.name, record, epoch, keys, values)));
                 if (!records.isEmpty()) {
                     read.put(each.name, Collections.unmodifiableList(records));
                 }
             }
         }
-        // Partitions that were served go to the end of the line.
+        // Partitions that were served move to the end, for fairness.
         for (TopicPartition partition : read.keySet()) {
             Read served = reads.remove(partition);
             if (served != null) {

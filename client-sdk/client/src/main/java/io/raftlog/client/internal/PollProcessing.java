@@ -2,6 +2,7 @@ package io.raftlog.client.internal;
 
 import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.ConsumerRecords;
+import io.raftlog.client.routing.ClientClock;
 import io.raftlog.model.TopicPartition;
 import java.util.HashMap;
 import java.util.List;
@@ -13,26 +14,31 @@ import org.jspecify.annotations.Nullable;
 /**
  * The processing of an application that polls: each poll confirms the records of the one before.
  *
- * <p>Confined to the consumer's thread, except for {@link #inHand}.
+ * <p>Confined to the consumer's thread, except for {@link #inFlight}.
  */
 final class PollProcessing<K, V> implements RecordProcessing<K, V> {
     private final Map<TopicPartition, Long> delivered = new HashMap<>();
     private final Map<TopicPartition, Long> processed = new HashMap<>();
-    private final Map<TopicPartition, InHand> inHand = new ConcurrentHashMap<>();
+    private final Map<TopicPartition, InFlight> inFlight = new ConcurrentHashMap<>();
+    private final ClientClock clock;
+
+    PollProcessing(ClientClock clock) {
+        this.clock = clock;
+    }
 
     @Override
-    public void polled() {
+    public void onPollStart() {
         processed.putAll(delivered);
-        inHand.clear();
+        inFlight.clear();
     }
 
     @Override
     public void delivered(ConsumerRecords<K, V> records) {
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         for (TopicPartition partition : records.partitions()) {
             List<ConsumerRecord<K, V>> each = records.records(partition);
             delivered.put(partition, each.get(each.size() - 1).offset() + 1);
-            inHand.put(partition, new InHand(each.get(0).offset(), now));
+            inFlight.put(partition, new InFlight(each.get(0).offset(), now));
         }
     }
 
@@ -51,7 +57,7 @@ final class PollProcessing<K, V> implements RecordProcessing<K, V> {
     }
 
     @Override
-    public boolean letGo(TopicPartition partition) {
+    public boolean drain(TopicPartition partition) {
         return true;
     }
 
@@ -59,7 +65,7 @@ final class PollProcessing<K, V> implements RecordProcessing<K, V> {
     public void ended(TopicPartition partition) {
         delivered.remove(partition);
         processed.remove(partition);
-        inHand.remove(partition);
+        inFlight.remove(partition);
     }
 
     @Override
@@ -68,7 +74,7 @@ final class PollProcessing<K, V> implements RecordProcessing<K, V> {
     }
 
     @Override
-    public Map<TopicPartition, InHand> inHand() {
-        return Map.copyOf(inHand);
+    public Map<TopicPartition, InFlight> inFlight() {
+        return Map.copyOf(inFlight);
     }
 }

@@ -18,17 +18,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 
-/** What consumers have in common, with and without a group. */
+/** The poll loop and the positions, shared by consumers with and without a group. */
 abstract class ReadingConsumer<K, V> implements Consumer<K, V> {
-    private static final Duration LONGEST_POLL = Duration.ofSeconds(5);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
     final ClusterRouter router;
     final PartitionOffsets offsets;
     final PartitionReaders<K, V> reads;
     private final Set<AutoCloseable> open;
-    private final SingleThreadGuard user = new SingleThreadGuard();
-    private final AtomicBoolean woken = new AtomicBoolean();
+    private final SingleThreadGuard guard = new SingleThreadGuard();
+    private final AtomicBoolean wakeupRequested = new AtomicBoolean();
     private volatile boolean closing;
     private volatile boolean closed;
 
@@ -39,34 +40,34 @@ abstract class ReadingConsumer<K, V> implements Consumer<K, V> {
         this.open = open;
     }
 
-    /** Runs before each look for records, to do what is due. */
-    abstract void turn();
+    /** Runs in each iteration of the poll loop, before records are read. */
+    abstract void runDueTasks();
 
     /** Runs when a poll begins. */
-    abstract void polled();
+    abstract void onPollStart();
 
     /** Runs with the records that a poll is about to return. */
     abstract void delivered(ConsumerRecords<K, V> records);
 
-    /** How long a poll may wait before the next {@link #turn}. */
-    abstract Duration longestWait();
+    /** How long a poll may wait before the next {@link #runDueTasks}. */
+    abstract Duration maxBlockTime();
 
     @Override
     public final ConsumerRecords<K, V> poll(Duration timeout) {
-        return user.call(this::ensureOpen, () -> {
-            polled();
+        return call(() -> {
+            onPollStart();
             long deadline = System.nanoTime()
                     + Durations.requireNotNegative("timeout", timeout).toNanos();
             Duration wait = Duration.ZERO;
             while (true) {
-                turn();
+                runDueTasks();
                 ConsumerRecords<K, V> records = next(wait);
-                long left = deadline - System.nanoTime();
-                if (!records.isEmpty() || woken.getAndSet(false) || left <= 0 || closing) {
+                long remaining = deadline - System.nanoTime();
+                if (!records.isEmpty() || wakeupRequested.getAndSet(false) || remaining <= 0 || closing) {
                     delivered(records);
                     return records;
                 }
-                wait = Duration.ofNanos(Math.min(left, longestWait().toNanos()));
+                wait = Duration.ofNanos(Math.min(remaining, maxBlockTime().toNanos()));
             }
         });
     }
@@ -77,7 +78,7 @@ abstract class ReadingConsumer<K, V> implements Consumer<K, V> {
         } catch (InterruptedException e) {
             // Handled like a wakeup: poll returns, and its caller finds the interrupt flag set.
             Thread.currentThread().interrupt();
-            woken.set(true);
+            wakeupRequested.set(true);
             return new ConsumerRecords<>(Map.of());
         }
     }
@@ -119,7 +120,7 @@ abstract class ReadingConsumer<K, V> implements Consumer<K, V> {
 
     @Override
     public final long position(TopicPartition partition) {
-        return user.call(this::ensureOpen, () -> reads.position(partition));
+        return call(() -> reads.position(partition));
     }
 
     @Override
@@ -134,31 +135,40 @@ abstract class ReadingConsumer<K, V> implements Consumer<K, V> {
 
     @Override
     public final Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions) {
-        return user.call(this::ensureOpen, () -> offsets.ask(new OffsetQuery.Earliest(), partitions));
+        return call(() -> offsets.lookUp(new OffsetQuery.Earliest(), partitions));
     }
 
     @Override
     public final Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
-        return user.call(this::ensureOpen, () -> offsets.ask(new OffsetQuery.Latest(), partitions));
+        return call(() -> offsets.lookUp(new OffsetQuery.Latest(), partitions));
     }
 
     @Override
     public final Map<TopicPartition, Optional<OffsetAndTimestamp>> offsetsForTimes(Map<TopicPartition, Instant> times) {
-        return user.call(this::ensureOpen, () -> offsets.atTimes(times));
+        return call(() -> offsets.atTimes(times));
     }
 
     @Override
     public final void wakeup() {
-        woken.set(true);
-        reads.nudge();
+        wakeupRequested.set(true);
+        reads.wakeup();
     }
 
     /** Runs the action; throws if another thread is using the consumer. */
     final void run(Runnable action) {
-        user.run(this::ensureOpen, action);
+        call(() -> {
+            action.run();
+            return true;
+        });
     }
 
-    /** Closes it once. A poll on another thread is woken up first. */
+    /** Like {@link #run}, with a result. */
+    final <T> T call(Supplier<T> action) {
+        ensureOpen();
+        return guard.call(action);
+    }
+
+    /** Idempotent. A poll on another thread is woken up first. */
     @Override
     public final void close() {
         synchronized (open) {
@@ -170,21 +180,21 @@ abstract class ReadingConsumer<K, V> implements Consumer<K, V> {
         open.remove(this);
         wakeup();
         try {
-            if (user.takeOver(LONGEST_POLL)) {
-                goodbye();
+            if (guard.acquirePermanently(CLOSE_TIMEOUT)) {
+                beforeClose();
             }
         } finally {
             closed = true;
-            closed();
+            afterClose();
             reads.close();
         }
     }
 
     /** Runs before closing, while the consumer still works. Skipped if another thread does not stop using it. */
-    abstract void goodbye();
+    abstract void beforeClose();
 
-    /** Always runs at the end. */
-    abstract void closed();
+    /** Runs at the end of {@link #close}, even if {@link #beforeClose} failed or was skipped. */
+    abstract void afterClose();
 
     private void ensureOpen() {
         if (closed) {

@@ -8,7 +8,7 @@ import java.util.OptionalLong;
 /** Tracks how far the application has processed the records of a group member. */
 interface RecordProcessing<K, V> {
     /** A poll begins. */
-    void polled();
+    void onPollStart();
 
     /** These records are passed to the application now. */
     void delivered(ConsumerRecords<K, V> records);
@@ -23,13 +23,13 @@ interface RecordProcessing<K, V> {
     OptionalLong delivered(TopicPartition partition);
 
     /** Starts no more records of the partition. True once none is being processed. */
-    boolean letGo(TopicPartition partition);
+    boolean drain(TopicPartition partition);
 
     /** Forgets the partition. */
     void ended(TopicPartition partition);
 
     /** The oldest unfinished record of each partition. May be called from any thread. */
-    Map<TopicPartition, InHand> inHand();
+    Map<TopicPartition, InFlight> inFlight();
 
     /**
      * How long the slowest partition of a handler has made no progress; 0 for an application that polls. May be called
@@ -37,6 +37,6 @@ interface RecordProcessing<K, V> {
      */
     long idleNanos(long nowNanos);
 
-    /** A record that is being processed, and since when, in {@link System#nanoTime}. */
-    record InHand(long offset, long sinceNanos) {}
+    /** A record that is being processed, and since when, by the client's clock. */
+    record InFlight(long offset, long sinceNanos) {}
 }

@@ -11,6 +11,7 @@ import io.raftlog.client.group.CoordinatorClient;
 import io.raftlog.client.group.RoutedCoordinatorClient;
 import io.raftlog.client.internal.admin.RoutedAdmin;
 import io.raftlog.client.routing.CallFailedException;
+import io.raftlog.client.routing.ClientClock;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.common.DaemonThreads;
 import java.util.ArrayList;
@@ -43,21 +44,26 @@ public final class RoutedClient implements RaftlogClient {
                 TimeUnit.SECONDS,
                 new SynchronousQueue<>(),
                 DaemonThreads.named("raftlog-client-callbacks"),
-                // After closing, callbacks run on the thread that has the answer, so no future stays open.
+                // After closing, callbacks run on the thread that has the response, so no future stays incomplete.
                 (task, closed) -> task.run());
         this.admin = new RoutedAdmin(router, callbacks);
     }
 
     public static RoutedClient connect(ClientConfig config) {
-        return connect(config, RoutedCoordinatorClient::new);
+        return connect(config, ClientClock.SYSTEM, RoutedCoordinatorClient::new);
     }
 
-    /** For tests that replace the group coordinator. */
-    public static RoutedClient connect(ClientConfig config, Function<ClusterRouter, CoordinatorClient> coordinator) {
+    /** For tests that replace the clock or the group coordinator. */
+    public static RoutedClient connect(
+            ClientConfig config, ClientClock clock, Function<ClusterRouter, CoordinatorClient> coordinator) {
         try {
             return new RoutedClient(
                     ClusterRouter.connect(
-                            config.bootstrapServers(), config.clientId(), config.requestTimeout(), config.clusterId()),
+                            config.bootstrapServers(),
+                            config.clientId(),
+                            config.requestTimeout(),
+                            config.clusterId(),
+                            clock),
                     coordinator);
         } catch (CallFailedException e) {
             throw new RefusedException(e.failure().refusal(), e);

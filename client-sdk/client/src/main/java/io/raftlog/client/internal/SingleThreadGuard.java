@@ -9,15 +9,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Detects that two threads use an object that is confined to one at a time. */
 final class SingleThreadGuard {
-    private static final long LOOK_AGAIN_NANOS = Duration.ofMillis(1).toNanos();
+    private static final long POLL_INTERVAL_NANOS = Duration.ofMillis(1).toNanos();
 
-    private final AtomicReference<@Nullable Thread> inside = new AtomicReference<>();
+    private final AtomicReference<@Nullable Thread> owner = new AtomicReference<>();
 
-    <T> T call(Runnable check, Supplier<T> action) {
-        check.run();
-        Thread me = Thread.currentThread();
-        Thread other = inside.compareAndExchange(null, me);
-        if (other != null && other != me) {
+    <T> T call(Supplier<T> action) {
+        Thread current = Thread.currentThread();
+        Thread other = owner.compareAndExchange(null, current);
+        if (other != null && other != current) {
             throw new ConcurrentModificationException("a consumer may be used by one thread at a time; "
                     + other.getName() + " is using it now (only wakeup may be called meanwhile)");
         }
@@ -25,31 +24,27 @@ final class SingleThreadGuard {
             return action.get();
         } finally {
             if (other == null) {
-                inside.set(null);
+                owner.set(null);
             }
         }
     }
 
-    /** Locks out all other threads for good, once the one inside has left. False if it does not leave in time. */
-    boolean takeOver(Duration patience) {
-        long deadline = System.nanoTime() + patience.toNanos();
-        Thread me = Thread.currentThread();
+    /**
+     * Makes the calling thread the permanent owner. Returns false if another thread is still the owner after the
+     * timeout.
+     */
+    boolean acquirePermanently(Duration timeout) {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        Thread current = Thread.currentThread();
         while (true) {
-            Thread other = inside.compareAndExchange(null, me);
-            if (other == null || other == me) {
+            Thread other = owner.compareAndExchange(null, current);
+            if (other == null || other == current) {
                 return true;
             }
             if (deadline - System.nanoTime() < 0) {
                 return false;
             }
-            LockSupport.parkNanos(this, LOOK_AGAIN_NANOS);
+            LockSupport.parkNanos(this, POLL_INTERVAL_NANOS);
         }
-    }
-
-    void run(Runnable check, Runnable action) {
-        call(check, () -> {
-            action.run();
-            return true;
-        });
     }
 }

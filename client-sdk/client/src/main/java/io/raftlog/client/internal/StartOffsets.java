@@ -54,7 +54,7 @@ final class StartOffsets {
     /**
      * Where to begin.
      *
-     * @param found whether the offset was looked up, not committed; a later look-up could give another one
+     * @param found whether the offset was looked up, not committed; a later lookup could give another one
      */
     record Start(OwnedPartition partition, long offset, boolean found) {}
 

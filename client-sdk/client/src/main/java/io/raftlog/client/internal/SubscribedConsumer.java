@@ -4,7 +4,7 @@ import io.raftlog.client.ConsumerRecords;
 import io.raftlog.client.GroupMembership;
 import io.raftlog.client.TopicPattern;
 import io.raftlog.client.group.CoordinatorClient;
-import io.raftlog.client.group.CoordinatorClient.InHand;
+import io.raftlog.client.group.CoordinatorClient.InFlight;
 import io.raftlog.client.group.CoordinatorClient.Progress;
 import io.raftlog.client.group.GroupSession;
 import io.raftlog.client.group.GroupSubscription;
@@ -36,8 +36,9 @@ import org.slf4j.LoggerFactory;
 /** A consumer whose partitions are assigned by its group. */
 final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(SubscribedConsumer.class);
-    private static final Duration LONGEST_GOODBYE = Duration.ofSeconds(5);
-    private static final Duration SOON = Duration.ofMillis(50);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration REBALANCE_POLL_INTERVAL = Duration.ofMillis(50);
 
     private final MemberProfile profile;
     private final CoordinatorClient coordinator;
@@ -49,15 +50,14 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
     private final ConcurrentMap<TopicPartition, OwnedPartition> held = new ConcurrentHashMap<>();
 
     /** When the application last polled or committed. */
-    private volatile long activeAtNanos = System.nanoTime();
+    private volatile long activeAtNanos = router.clock().nanoTime();
 
     private volatile @Nullable Group<K, V> group;
-    private long nextCommitNanos = System.nanoTime();
+    private long nextCommitNanos = router.clock().nanoTime();
     private CompletableFuture<Void> lastCommit = CompletableFuture.completedFuture(null);
 
     /** Exists once the consumer has subscribed. */
-    private record Group<K, V>(
-            GroupSession membership, OffsetCommits commits, AssignmentReconciler<K, V> rebalancing) {}
+    private record Group<K, V>(GroupSession membership, OffsetCommits commits, AssignmentReconciler<K, V> reconciler) {}
 
     SubscribedConsumer(
             ClusterRouter router,
@@ -88,7 +88,7 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
 
     private void subscribe(GroupSubscription subscription) {
         run(() -> {
-            // An unknown topic is refused now, instead of waiting for it for ever.
+            // An unknown topic is refused now, because the member would otherwise wait for it forever.
             subscription
                     .topics()
                     .forEach(topic -> Failures.await(router.metadata().topic(topic)));
@@ -102,24 +102,26 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
     }
 
     private Group<K, V> join(GroupSubscription subscription) {
-        GroupSession membership = new GroupSession(coordinator, profile, subscription, this::progress, reads::nudge);
+        GroupSession membership =
+                new GroupSession(coordinator, profile, subscription, this::progress, reads::wakeup, router.clock());
         OffsetCommits commits = options.commits()
-                .apply(new GroupCommits(coordinator, membership, held::containsValue, router.requestTimeout()));
+                .apply(new GroupCommits(
+                        coordinator, membership, held::containsValue, router.requestTimeout(), router.timer()));
         StartOffsets starts = new StartOffsets(router, coordinator, membership, options.start(), executor);
         return new Group<>(
                 membership,
                 commits,
-                new AssignmentReconciler<>(membership, reads, work, starts, commits, options, held));
+                new AssignmentReconciler<>(membership, reads, work, starts, commits, options, held, router.clock()));
     }
 
     private Progress progress() {
-        long now = System.nanoTime();
+        long now = router.clock().nanoTime();
         long idleNanos = Math.max(now - activeAtNanos, work.idleNanos(now));
-        List<InHand> all = new ArrayList<>();
-        work.inHand().forEach((name, record) -> {
+        List<InFlight> all = new ArrayList<>();
+        work.inFlight().forEach((name, record) -> {
             OwnedPartition partition = held.get(name);
             if (partition != null) {
-                all.add(new InHand(
+                all.add(new InFlight(
                         partition.id(),
                         record.offset(),
                         TimeUnit.NANOSECONDS.toMillis(Math.max(0, now - record.sinceNanos()))));
@@ -137,19 +139,20 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
     }
 
     @Override
-    void polled() {
+    void onPollStart() {
         joined();
-        work.polled();
+        work.onPollStart();
     }
 
     @Override
-    void turn() {
-        activeAtNanos = System.nanoTime();
-        joined().rebalancing().turn();
-        if (options.commitsByItself() && System.nanoTime() - nextCommitNanos >= 0 && lastCommit.isDone()) {
-            nextCommitNanos = System.nanoTime() + options.commitInterval().toNanos();
+    void runDueTasks() {
+        activeAtNanos = router.clock().nanoTime();
+        joined().reconciler().reconcile();
+        if (options.autoCommit() && router.clock().nanoTime() - nextCommitNanos >= 0 && lastCommit.isDone()) {
+            nextCommitNanos =
+                    router.clock().nanoTime() + options.commitInterval().toNanos();
             lastCommit = joined().commits()
-                    .commit(joined().rebalancing().committableOfThoseThatStay(), false)
+                    .commit(joined().reconciler().committableUnlessRevoked(), false)
                     .whenComplete((done, thrown) -> {
                         if (thrown != null) {
                             LOG.warn(
@@ -167,11 +170,11 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
     }
 
     @Override
-    Duration longestWait() {
-        if (joined().rebalancing().isUnsettled()) {
-            return SOON;
+    Duration maxBlockTime() {
+        if (joined().reconciler().isRebalancing()) {
+            return REBALANCE_POLL_INTERVAL;
         }
-        return options.commitsByItself() ? options.commitInterval() : LONGEST_GOODBYE;
+        return options.autoCommit() ? options.commitInterval() : IDLE_POLL_INTERVAL;
     }
 
     @Override
@@ -186,16 +189,12 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
 
     @Override
     public CompletableFuture<Void> commitAsync() {
-        List<CompletableFuture<Void>> begun = new ArrayList<>();
-        run(() -> begun.add(Failures.forApplications(commitDelivered(), executor)));
-        return begun.get(0);
+        return call(() -> Failures.forApplications(commitDelivered(), executor));
     }
 
     @Override
     public CompletableFuture<Void> commitAsync(Map<TopicPartition, Long> nextOffsets) {
-        List<CompletableFuture<Void>> begun = new ArrayList<>();
-        run(() -> begun.add(Failures.forApplications(commit(nextOffsets, false), executor)));
-        return begun.get(0);
+        return call(() -> Failures.forApplications(commit(nextOffsets, false), executor));
     }
 
     @Override
@@ -210,7 +209,7 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
 
     /** Includes lost partitions: the group refuses them and says who has them now. */
     private CompletableFuture<Void> commitDelivered() {
-        activeAtNanos = System.nanoTime();
+        activeAtNanos = router.clock().nanoTime();
         Map<OwnedPartition, Long> offsets = new HashMap<>();
         for (TopicPartition name : reads.partitions()) {
             OptionalLong delivered = work.delivered(name);
@@ -222,7 +221,7 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
     }
 
     private CompletableFuture<Void> commit(Map<TopicPartition, Long> nextOffsets, boolean rewind) {
-        activeAtNanos = System.nanoTime();
+        activeAtNanos = router.clock().nanoTime();
         Map<OwnedPartition, Long> offsets = new HashMap<>();
         nextOffsets.forEach((name, offset) -> {
             if (offset < 0) {
@@ -235,9 +234,9 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
 
     /** For a partition that is not assigned here, the group's refusal says who has it. */
     private OwnedPartition partition(TopicPartition name) {
-        OwnedPartition mine = held.get(name);
-        if (mine != null) {
-            return mine;
+        OwnedPartition owned = held.get(name);
+        if (owned != null) {
+            return owned;
         }
         CachedTopic topic = offsets.topicOf(name);
         return new OwnedPartition(topic.partitionId(name.partition()), name, topic, 0);
@@ -289,9 +288,9 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
 
     /** Revokes all partitions. */
     @Override
-    void goodbye() {
-        Group<K, V> left = group;
-        if (left == null) {
+    void beforeClose() {
+        Group<K, V> current = group;
+        if (current == null) {
             return;
         }
         Set<TopicPartition> names = Set.copyOf(held.keySet());
@@ -300,12 +299,12 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
                 options.listener().revoked(names);
             }
         } finally {
-            Map<OwnedPartition, Long> rest =
-                    options.commitsByItself() ? left.rebalancing().committable(held.values()) : Map.of();
-            // After all commits that are still in flight.
-            left.commits()
-                    .commit(rest, false)
-                    .orTimeout(LONGEST_GOODBYE.toMillis(), TimeUnit.MILLISECONDS)
+            Map<OwnedPartition, Long> remaining =
+                    options.autoCommit() ? current.reconciler().committable(held.values()) : Map.of();
+            // This commit is queued after all commits in flight.
+            current.commits()
+                    .commit(remaining, false)
+                    .orTimeout(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .handle((done, thrown) -> {
                         if (thrown != null) {
                             LOG.warn(
@@ -320,12 +319,12 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
     }
 
     @Override
-    void closed() {
-        Group<K, V> left = group;
-        if (left != null) {
-            left.membership()
+    void afterClose() {
+        Group<K, V> current = group;
+        if (current != null) {
+            current.membership()
                     .leave()
-                    .completeOnTimeout(null, LONGEST_GOODBYE.toMillis(), TimeUnit.MILLISECONDS)
+                    .completeOnTimeout(null, CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
         }
     }

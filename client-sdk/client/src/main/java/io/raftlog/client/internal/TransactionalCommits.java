@@ -28,17 +28,18 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits the offsets of a group member together with the output of the records before them: both or nothing. The group
- * refuses a member that has lost one of the partitions, and with its offsets all its output.
+ * Commits the offsets of a group member atomically with the output of the records before them. The coordinator refuses
+ * the whole transaction of a member that has lost one of the partitions.
  *
- * <p>Output stays in memory until it is committed. So after a failure the next commit includes it again, and no record is
- * processed a second time by this member. If a commit was not answered, the committed offsets tell whether it took place.
+ * <p>Output stays in memory until it is committed. So after a failure the next commit includes it again, and no record
+ * is processed a second time by this member. If the outcome of a commit is unknown, the committed offsets show whether
+ * it succeeded.
  *
  * <p>Thread-safe.
  */
 final class TransactionalCommits implements OffsetCommits {
-    /** Nothing waits for longer for a member that died: neither readers of its output nor its successor. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    /** Bounds how long a crashed member blocks the readers of its output and its successor. */
+    private static final Duration TRANSACTION_TIMEOUT = Duration.ofSeconds(10);
 
     private static final int BATCH_BYTES = 64 << 10;
     private static final long BUFFER_BYTES = 32L << 20;
@@ -52,10 +53,10 @@ final class TransactionalCommits implements OffsetCommits {
     private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
 
     /** The offsets in a transaction that may have been committed. Confined to one commit at a time. */
-    private Map<OwnedPartition, Long> doubtful = Map.of();
+    private Map<OwnedPartition, Long> inDoubt = Map.of();
 
     /**
-     * @param sender of transactions; only for this object
+     * @param sender a transactional sender, used by this object only
      * @param stop called with the reason if the output can never be written
      * @param executor runs commits, which block
      */
@@ -74,7 +75,7 @@ final class TransactionalCommits implements OffsetCommits {
         this.executor = executor;
     }
 
-    /** What sends the output of a member. */
+    /** Creates the sender for the output of a member. */
     static RecordSender sender(ClusterRouter router) {
         return RecordSender.ofTransactions(
                 router,
@@ -83,7 +84,7 @@ final class TransactionalCommits implements OffsetCommits {
                         Duration.ZERO,
                         CompressionCodec.NONE,
                         BUFFER_BYTES,
-                        TIMEOUT,
+                        TRANSACTION_TIMEOUT,
                         Sequences.REMEMBERED_BATCHES));
     }
 
@@ -98,7 +99,7 @@ final class TransactionalCommits implements OffsetCommits {
     }
 
     private void commit(Map<OwnedPartition, Long> offsets) {
-        settleDoubt();
+        resolveInDoubt();
         List<EncodedRecord> records = output.before(offsets);
         if (records.isEmpty()) {
             commits.commitIfStillHeld(offsets, null).join();
@@ -112,11 +113,11 @@ final class TransactionalCommits implements OffsetCommits {
         OpenTransaction transaction = begin(records);
         try {
             send(records, transaction);
-            doubtful = offsets;
+            inDoubt = offsets;
             commits.commitIfStillHeld(offsets, transaction).join();
-            doubtful = Map.of();
+            inDoubt = Map.of();
         } catch (RuntimeException e) {
-            // Has no effect if it is committed.
+            // The abort has no effect if the transaction was committed.
             commits.abort(transaction);
             throw e;
         }
@@ -126,7 +127,7 @@ final class TransactionalCommits implements OffsetCommits {
         Set<PartitionId> partitions =
                 records.stream().map(EncodedRecord::partitionId).collect(Collectors.toSet());
         try {
-            return commits.begin(partitions, TIMEOUT).join();
+            return commits.begin(partitions, TRANSACTION_TIMEOUT).join();
         } catch (CompletionException e) {
             Failure failure = CallFailedException.failureOf(e);
             throw refused(
@@ -151,7 +152,7 @@ final class TransactionalCommits implements OffsetCommits {
         sender.begin(transaction.producer());
         Refusals refusals = new Refusals();
         for (EncodedRecord record : records) {
-            sender.append(record, refusals, TIMEOUT.toNanos()).ifPresent(refusals::failed);
+            sender.append(record, refusals, TRANSACTION_TIMEOUT.toNanos()).ifPresent(refusals::failed);
         }
         sender.flush();
         Failure failure = refusals.worst();
@@ -161,36 +162,38 @@ final class TransactionalCommits implements OffsetCommits {
     }
 
     private CallFailedException refused(Failure failure) {
-        if (isForGood(failure)) {
+        if (isFatal(failure)) {
             stop.accept(Failures.exception(failure));
         }
         return new CallFailedException(failure);
     }
 
     /** Whether the same records would be refused in another transaction, too. */
-    private static boolean isForGood(Failure failure) {
+    private static boolean isFatal(Failure failure) {
         return switch (failure.code()) {
             case INVALID_TRANSACTION_STATE, STALE_PRODUCER_EPOCH, UNKNOWN_PRODUCER -> false;
-            default -> failure.definite() && !failure.code().retriable();
+            default -> !failure.allowsIdempotentRetry();
         };
     }
 
-    /** Offsets are committed only together with the output, so they tell whether that is. */
-    private void settleDoubt() {
-        if (doubtful.isEmpty()) {
+    /**
+     * Resolves a commit with an unknown outcome. Offsets and output are committed atomically, so the offsets decide it.
+     */
+    private void resolveInDoubt() {
+        if (inDoubt.isEmpty()) {
             return;
         }
-        // Once another one has begun, the old one cannot be committed any more.
+        // Beginning a new transaction fences the old one, so its outcome is final.
         begin(List.of());
         Map<OwnedPartition, Long> committed = new HashMap<>();
-        commits.committed(doubtful.keySet()).join().forEach((partition, offset) -> {
-            if (offset >= doubtful.getOrDefault(partition, Long.MAX_VALUE)) {
+        commits.committed(inDoubt.keySet()).join().forEach((partition, offset) -> {
+            if (offset >= inDoubt.getOrDefault(partition, Long.MAX_VALUE)) {
                 partition.committed(offset);
                 committed.put(partition, offset);
             }
         });
         output.committed(committed);
-        doubtful = Map.of();
+        inDoubt = Map.of();
     }
 
     /** The outcomes of the records of a transaction. */
@@ -202,8 +205,8 @@ final class TransactionalCommits implements OffsetCommits {
 
         @Override
         public synchronized void failed(Failure failure) {
-            // After the first one, others are refused only because the transaction is not whole.
-            if (worst == null || (!isForGood(worst) && isForGood(failure))) {
+            // After the first failure, later records fail only because the transaction is incomplete.
+            if (worst == null || (!isFatal(worst) && isFatal(failure))) {
                 worst = failure;
             }
         }

@@ -25,9 +25,9 @@ import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 
-/** Checks each setting when it is given, and all together when the consumer is built. */
+/** Validates each setting when it is set, and their combination when the consumer is built. */
 final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
-    private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
+    private static final Duration MAX_FETCH_WAIT = Duration.ofMinutes(1);
 
     private final ClusterRouter router;
     private final Serde<K> keys;
@@ -99,7 +99,7 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
     @Override
     public ConsumerBuilder<K, V> fetchMaxWait(Duration wait) {
         Durations.requirePositive("fetchMaxWait", wait);
-        if (wait.toMillis() < 1 || wait.compareTo(LONGEST_WAIT) > 0) {
+        if (wait.toMillis() < 1 || wait.compareTo(MAX_FETCH_WAIT) > 0) {
             throw new IllegalArgumentException("fetchMaxWait " + wait + " is not between 1 ms and 1 minute");
         }
         maxWait = wait;
@@ -143,8 +143,8 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
     }
 
     @Override
-    public ConsumerBuilder<K, V> onRebalance(RebalanceListener hearing) {
-        listener = Objects.requireNonNull(hearing, "onRebalance");
+    public ConsumerBuilder<K, V> onRebalance(RebalanceListener listener) {
+        this.listener = Objects.requireNonNull(listener, "onRebalance");
         return this;
     }
 
@@ -159,7 +159,7 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
         if (groupId.isEmpty()) {
             return assigned();
         }
-        return subscribed(new PollProcessing<>(), open, groupOptions());
+        return subscribed(new PollProcessing<>(router.clock()), open, groupOptions());
     }
 
     private Consumer<K, V> assigned() {
@@ -181,12 +181,14 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
         DeadLetters<K, V> deadLetters = new DeadLetters<>(router, groupId, handling.deadLetterTopic());
         try {
             return new HandlerSetup<>(handler, HandlerProcessing::keyOf, handling, Long.MAX_VALUE)
-                    .begin(
+                    .prepare(
+                            deadLetters,
                             deadLetters,
                             (work, owned) -> subscribed(work, owned, groupOptions()),
                             router.timer(),
                             open,
-                            groupId);
+                            groupId)
+                    .begin();
         } catch (RuntimeException e) {
             deadLetters.close();
             throw e;
@@ -273,7 +275,7 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
                 values);
     }
 
-    /** An empty name would mean "none" to the group. All other rules are checked there. */
+    /** On the wire an empty name means "none". The coordinator checks all other rules. */
     private static String requireName(String what, String name) {
         if (name.isEmpty()) {
             throw new IllegalArgumentException(what + " is empty");

@@ -29,7 +29,7 @@ final class TypedProducer<K, V> implements Producer<K, V> {
     private final RecordEncoder<K, V> encoder;
     private final Duration maxBlock;
     private final Runnable whenClosed;
-    private final Map<String, CompletableFuture<CachedTopic>> lookUps = new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<CachedTopic>> lookups = new ConcurrentHashMap<>();
 
     TypedProducer(
             ClusterRouter router,
@@ -63,13 +63,13 @@ final class TypedProducer<K, V> implements Producer<K, V> {
             return isBufferFull(future) ? Optional.empty() : Optional.of(future);
         }
         // The next attempt finds the topic, or fails with its own error.
-        CompletableFuture<CachedTopic> lookUp = lookUps.computeIfAbsent(
+        CompletableFuture<CachedTopic> lookup = lookups.computeIfAbsent(
                 record.topic(), name -> router.metadata().topic(name));
-        if (!lookUp.isDone()) {
+        if (!lookup.isDone()) {
             return Optional.empty();
         }
-        lookUps.remove(record.topic(), lookUp);
-        return Optional.of(lookUp.handle((found, thrown) -> thrown == null
+        lookups.remove(record.topic(), lookup);
+        return Optional.of(lookup.handle((found, thrown) -> thrown == null
                         ? sendOrFail(record, found, 0)
                         : CompletableFuture.<RecordMetadata>failedFuture(
                                 Failures.exception(CallFailedException.failureOf(thrown), thrown)))
@@ -98,15 +98,15 @@ final class TypedProducer<K, V> implements Producer<K, V> {
         if (known.isPresent()) {
             return known.get();
         }
-        CompletableFuture<CachedTopic> lookUp = router.metadata().topic(name);
-        if (sender.inCallback() && !lookUp.isDone()) {
+        CompletableFuture<CachedTopic> lookup = router.metadata().topic(name);
+        if (sender.inCallback() && !lookup.isDone()) {
             throw new CallFailedException(Failure.of(
                     ErrorCode.NOT_SENT,
                     "topic \"" + name + "\" is not looked up yet, and a callback cannot wait for that",
                     "send to it from another thread first"));
         }
         try {
-            return lookUp.get(Math.max(0, deadlineNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
+            return lookup.get(Math.max(0, deadlineNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
             throw new CallFailedException(CallFailedException.failureOf(e));
         } catch (TimeoutException e) {

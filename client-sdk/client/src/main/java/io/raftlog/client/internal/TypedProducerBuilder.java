@@ -19,7 +19,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
 
-/** Checks each setting when it is given, and all together when the producer is built. */
+/** Validates each setting when it is set, and their combination when the producer is built. */
 final class TypedProducerBuilder<K, V> implements ProducerBuilder<K, V> {
     private final ClusterRouter router;
     private final Serde<K> keys;

@@ -22,8 +22,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Calls a {@link RecordProcessor}, and keeps what it has written for each record until that is committed. A processor that
- * throws has written nothing.
+ * Calls a {@link RecordProcessor}, and keeps what it has written for each record until that is committed. A processor
+ * that throws has written nothing.
  *
  * <p>Thread-safe.
  */
@@ -34,7 +34,7 @@ final class UncommittedOutput<K, V> implements RecordHandler<K, V>, HandlerProce
     private final String groupId;
     private final Optional<String> deadLetterTopic;
 
-    /** By the offset of the record that it was written for; also records for which nothing was. */
+    /** The output by the offset of its input record. A record without output has an empty list. */
     private final Map<TopicPartition, SortedMap<Long, List<EncodedRecord>>> written = new HashMap<>();
 
     UncommittedOutput(
@@ -75,7 +75,7 @@ final class UncommittedOutput<K, V> implements RecordHandler<K, V>, HandlerProce
                 .put(record.offset(), output);
     }
 
-    /** What was written for the records before these offsets, in the order of the records of each partition. */
+    /** The output of the records before these offsets, in the offset order of each partition. */
     synchronized List<EncodedRecord> before(Map<OwnedPartition, Long> offsets) {
         List<EncodedRecord> output = new ArrayList<>();
         offsets.forEach(
@@ -83,7 +83,7 @@ final class UncommittedOutput<K, V> implements RecordHandler<K, V>, HandlerProce
         return output;
     }
 
-    /** The offsets are committed, and with them what was written for the records before them. */
+    /** Drops the output of the records before these offsets, which are committed. */
     synchronized void committed(Map<OwnedPartition, Long> offsets) {
         offsets.forEach((partition, offset) -> before(partition, offset).clear());
     }
@@ -103,7 +103,7 @@ final class UncommittedOutput<K, V> implements RecordHandler<K, V>, HandlerProce
         written.remove(partition);
     }
 
-    /** What is written for one record, until its processing ends. */
+    /** Collects the output of one input record. */
     private final class Collector {
         private final List<EncodedRecord> records = new ArrayList<>();
         private boolean ended;

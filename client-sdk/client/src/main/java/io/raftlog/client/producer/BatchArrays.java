@@ -20,11 +20,11 @@ final class BatchArrays implements ByteArrays {
 
     BatchArrays(int batchBytes, long bufferBytes) {
         // The lengths below that of a full batch add up to less than twice its length.
-        int ofEach = (int) Math.max(1, Math.min(1_000, bufferBytes / BUFFER_PER_LENGTH / batchBytes));
+        int perLength = (int) Math.max(1, Math.min(1_000, bufferBytes / BUFFER_PER_LENGTH / batchBytes));
         for (int length = RecordBatchBuilder.FIRST_CAPACITY; length < batchBytes; length *= 2) {
-            free.put(length, new ArrayBlockingQueue<>(ofEach));
+            free.put(length, new ArrayBlockingQueue<>(perLength));
         }
-        free.put(batchBytes, new ArrayBlockingQueue<>(ofEach));
+        free.put(batchBytes, new ArrayBlockingQueue<>(perLength));
     }
 
     @Override
@@ -35,10 +35,10 @@ final class BatchArrays implements ByteArrays {
     }
 
     @Override
-    public void giveBack(byte[] array) {
+    public void release(byte[] array) {
         Queue<byte[]> fitting = free.get(array.length);
         if (fitting != null) {
-            // If there are enough, the garbage collector takes it.
+            // If the pool is full, the array is left to the garbage collector.
             fitting.offer(array);
         }
     }

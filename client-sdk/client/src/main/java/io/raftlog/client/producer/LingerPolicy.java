@@ -1,7 +1,7 @@
 package io.raftlog.client.producer;
 
 /**
- * When a batch is sent although it is not full.
+ * Decides when a batch is sent although it is not full.
  *
  * <p>A leader replicates one entry of a partition at a time; other batches wait there, each as a request of its own. So
  * while batches of a partition are in flight, its records are collected here instead.
@@ -13,17 +13,17 @@ package io.raftlog.client.producer;
  */
 record LingerPolicy(long lingerNanos, long neverNanos) {
     /**
-     * The limit while batches are in flight. It bounds the cost for clients far away, whose answers take long although
-     * the leader is idle.
+     * The limit while batches are in flight. It bounds the added latency for distant clients, whose round trips are
+     * long although the leader is idle.
      */
-    static final long LONGEST_NANOS = 5_000_000;
+    static final long MAX_IN_FLIGHT_LINGER_NANOS = 5_000_000;
 
     /** The age at which a batch is sent although it is not full. */
     long dueNanos(PartitionLane lane) {
         if (!lane.hasRoom()) {
-            // It would only wait in the lane, where no record can join it.
+            // A closed batch would only wait in the lane, where no record can be added to it.
             return neverNanos;
         }
-        return lane.isEmpty() ? lingerNanos : Math.max(lingerNanos, LONGEST_NANOS);
+        return lane.isEmpty() ? lingerNanos : Math.max(lingerNanos, MAX_IN_FLIGHT_LINGER_NANOS);
     }
 }

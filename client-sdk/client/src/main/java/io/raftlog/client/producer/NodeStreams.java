@@ -14,32 +14,32 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * One stream of batches per node, opened on demand and again after it broke. Matches each answer to its batch and
+ * One stream of batches per node, opened on demand and again after it broke. Matches each response to its batch and
  * attempt.
  *
- * <p>Confined to the sender's loop, to which answers are passed.
+ * <p>Confined to the sender's loop, to which responses are passed.
  */
 final class NodeStreams {
     private final ClusterRouter router;
     private final EventLoop loop;
     private final BiConsumer<NodeAddress, Failure> lost;
-    private final Consumer<NodeAddress> wellAgain;
+    private final Consumer<NodeAddress> recovered;
     private final Map<NodeAddress, Stream> open = new HashMap<>();
     private long lastCorrelationId;
 
     /**
      * @param lost called when a stream broke
-     * @param wellAgain called when a node has appended a batch
+     * @param recovered called when a node has appended a batch
      */
     NodeStreams(
             ClusterRouter router,
             EventLoop loop,
             BiConsumer<NodeAddress, Failure> lost,
-            Consumer<NodeAddress> wellAgain) {
+            Consumer<NodeAddress> recovered) {
         this.router = router;
         this.loop = loop;
         this.lost = lost;
-        this.wellAgain = wellAgain;
+        this.recovered = recovered;
     }
 
     /** @param encoded the bytes of each batch */
@@ -61,7 +61,7 @@ final class NodeStreams {
 
     private final class Stream implements ProduceListener {
         private final NodeAddress node;
-        private final Map<Long, Sent> unanswered = new HashMap<>();
+        private final Map<Long, Sent> inFlight = new HashMap<>();
         private ProduceStream stream;
 
         Stream(NodeAddress node) {
@@ -72,7 +72,7 @@ final class NodeStreams {
         void send(PartitionSender sender, List<ProducerBatch> batches, List<ByteBuffer> encoded) {
             long first = lastCorrelationId + 1;
             for (ProducerBatch batch : batches) {
-                unanswered.put(++lastCorrelationId, new Sent(sender, batch, batch.attempt()));
+                inFlight.put(++lastCorrelationId, new Sent(sender, batch, batch.attempts));
             }
             stream.send(first, sender.partition(), encoded);
         }
@@ -84,9 +84,9 @@ final class NodeStreams {
         @Override
         public void appended(long correlationId, long baseOffset, boolean duplicate) {
             loop.execute(() -> {
-                Sent sent = unanswered.remove(correlationId);
+                Sent sent = inFlight.remove(correlationId);
                 if (sent != null) {
-                    wellAgain.accept(node);
+                    recovered.accept(node);
                     sent.sender.appended(node, sent.batch, sent.attempt, baseOffset, duplicate);
                 }
             });
@@ -95,7 +95,7 @@ final class NodeStreams {
         @Override
         public void refused(long correlationId, Failure failure) {
             loop.execute(() -> {
-                Sent sent = unanswered.remove(correlationId);
+                Sent sent = inFlight.remove(correlationId);
                 if (sent != null) {
                     sent.sender.refused(node, sent.batch, sent.attempt, failure);
                 }

@@ -38,7 +38,7 @@ final class PartitionBuffer {
     private List<DeliveryCallback> deliveries = new ArrayList<>();
     private long reservedBytes;
     private long openedAtNanos;
-    private boolean shut;
+    private boolean closedForAppends;
 
     PartitionBuffer(CompressionCodec codec, int batchBytes, ByteArrays arrays, long deliveryTimeoutNanos) {
         this.codec = codec;
@@ -56,7 +56,7 @@ final class PartitionBuffer {
             DeliveryCallback delivery,
             long bytes,
             long nowNanos) {
-        if (shut) {
+        if (closedForAppends) {
             return Added.NOT_ADDED;
         }
         Added added = Added.TO_OPEN_BATCH;
@@ -107,8 +107,8 @@ final class PartitionBuffer {
     }
 
     /** Accepts no more records; those collected can still be taken. */
-    synchronized void shut() {
-        shut = true;
+    synchronized void closeForAppends() {
+        closedForAppends = true;
     }
 
     private RecordBatchBuilder begin(long nowNanos) {

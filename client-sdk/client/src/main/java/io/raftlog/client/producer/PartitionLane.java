@@ -12,25 +12,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The closed batches of one partition until they are settled: decides which may be sent now, assigns sequences, and
- * interprets the answers. Batches are settled in order, each once.
+ * interprets the responses. Batches are settled in order, each once.
  *
- * <p>A batch is <em>doubtful</em> once an attempt ended without a definite answer: it may have been appended. It keeps
- * its identity and sequence, so that a retry cannot append it twice. A batch that was certainly not appended leaves a
- * gap in the sequences of its identity. Nothing after the gap can be appended either, so those batches may get a new
- * identity and sequence.
+ * <p>A batch is <em>in doubt</em> once an attempt ended without a definite response: it may have been appended. It
+ * keeps its identity and sequence, so that a retry cannot append it twice. A batch that was certainly not appended
+ * leaves a gap in the sequences of its identity. Nothing after the gap can be appended either, so those batches may get
+ * a new identity and sequence.
  *
  * <p>Has no clock and does no I/O. Confined to the sender's loop.
  */
 final class PartitionLane {
-    /** What the sender has to do after an answer. */
+    /** What the sender has to do after a response. */
     enum Next {
-        GO_ON,
-        /** Wait: the node cannot take the batch now. */
+        CONTINUE,
+        /** Back off: the node is overloaded. */
         PAUSE,
         /** Find the leader: another node leads, or none. No batch of this lane is in flight any more. */
         FIND_LEADER,
         /**
-         * Ask for the topic: the node does not know it, either because it was deleted or because the node is behind.
+         * Look up the topic: it was deleted, or the node's metadata is stale.
          */
         CHECK_TOPIC
     }
@@ -38,13 +38,13 @@ final class PartitionLane {
     private final DeliveryFailures failures;
     private final int maxInFlight;
     /** How many batches are sent in one request. */
-    private final int together;
+    private final int maxBatchesPerRequest;
 
     private final Consumer<ProducerBatch> settled;
     private final List<ProducerBatch> pending = new ArrayList<>();
     private @Nullable ProducerIdentity identity;
     private int nextSequence;
-    private int onWire;
+    private int inFlight;
 
     /** The number of batches that may be in flight; 1 until the node is known to lead. */
     private int window = 1;
@@ -53,22 +53,22 @@ final class PartitionLane {
     private boolean draining;
 
     /**
-     * The first batch of an identity that ended without a definite answer; later batches may be refused because it is
+     * The first batch of an identity that ended without a definite response; later batches may be refused because it is
      * missing.
      */
-    private @Nullable GivenUp givenUp;
+    private @Nullable Abandoned abandoned;
 
-    private record GivenUp(ProducerIdentity identity, Failure failure) {}
+    private record Abandoned(ProducerIdentity identity, Failure failure) {}
 
     /**
-     * @param place the partition's name in messages
+     * @param partitionName the partition's name in messages
      * @param maxInFlight how many batches may be in flight; at most as many as a partition remembers for deduplication
-     * @param settled called for every batch once, in order
+     * @param settled called forevery batch once, in order
      */
-    PartitionLane(String place, int maxInFlight, Consumer<ProducerBatch> settled) {
-        this.failures = new DeliveryFailures(place);
+    PartitionLane(String partitionName, int maxInFlight, Consumer<ProducerBatch> settled) {
+        this.failures = new DeliveryFailures(partitionName);
         this.maxInFlight = maxInFlight;
-        this.together = Math.max(1, maxInFlight / 2);
+        this.maxBatchesPerRequest = Math.max(1, maxInFlight / 2);
         this.settled = settled;
     }
 
@@ -82,7 +82,7 @@ final class PartitionLane {
 
     /** Whether one more batch could be sent at once. */
     boolean hasRoom() {
-        return pending.size() < maxInFlight && !isHalfOnItsWay();
+        return pending.size() < maxInFlight && !isPipelineFull();
     }
 
     boolean needsIdentity() {
@@ -95,8 +95,10 @@ final class PartitionLane {
         nextSequence = 0;
     }
 
-    Optional<ProducerBatch> oldestOnWire() {
-        return pending.stream().filter(batch -> batch.status == Status.ON_WIRE).findFirst();
+    Optional<ProducerBatch> oldestInFlight() {
+        return pending.stream()
+                .filter(batch -> batch.status == Status.IN_FLIGHT)
+                .findFirst();
     }
 
     Optional<ProducerBatch> newest() {
@@ -113,26 +115,26 @@ final class PartitionLane {
      * @param maxBytes the limit for the request, unless it has only one batch
      */
     List<ProducerBatch> nextToSend(int maxBytes) {
-        if (onWire == 0) {
+        if (inFlight == 0) {
             draining = false;
         }
         List<ProducerBatch> next = new ArrayList<>();
-        if (isHalfOnItsWay()) {
+        if (isPipelineFull()) {
             return next;
         }
         long bytes = 0;
-        for (ProducerBatch batch = first(); batch != null && next.size() < together; batch = first()) {
+        for (ProducerBatch batch = first(); batch != null && next.size() < maxBatchesPerRequest; batch = first()) {
             bytes += batch.sizeInBytes();
             if (!next.isEmpty() && bytes > maxBytes) {
                 break;
             }
-            next.add(putOnWire(batch));
+            next.add(markInFlight(batch));
         }
         return next;
     }
 
-    private boolean isHalfOnItsWay() {
-        return onWire > maxInFlight - together;
+    private boolean isPipelineFull() {
+        return inFlight > maxInFlight - maxBatchesPerRequest;
     }
 
     /** The first batch that may be sent now. */
@@ -156,19 +158,19 @@ final class PartitionLane {
      * have ended.
      */
     private boolean maySend(ProducerBatch batch, @Nullable ProducerBatch before) {
-        ProducerIdentity under = batch.identity != null ? batch.identity : identity;
-        return under != null && (before == null || under.equals(before.identity));
+        ProducerIdentity effective = batch.identity != null ? batch.identity : identity;
+        return effective != null && (before == null || effective.equals(before.identity));
     }
 
-    private ProducerBatch putOnWire(ProducerBatch batch) {
+    private ProducerBatch markInFlight(ProducerBatch batch) {
         if (batch.identity == null) {
             batch.identity = identity;
             batch.sequence = nextSequence;
             nextSequence = Sequences.plus(nextSequence, batch.count());
         }
-        batch.status = Status.ON_WIRE;
+        batch.status = Status.IN_FLIGHT;
         batch.attempts++;
-        onWire++;
+        inFlight++;
         return batch;
     }
 
@@ -176,8 +178,8 @@ final class PartitionLane {
         if (!batch.isOpen() || attempt < batch.firstAttempt) {
             return;
         }
-        // A late answer to an attempt that was given up is valid, too.
-        takeOffWire(batch);
+        // A late response to an abandoned attempt is valid, too.
+        markWaiting(batch);
         batch.status = Status.APPENDED;
         failures.appended();
         batch.baseOffset = baseOffset;
@@ -188,38 +190,38 @@ final class PartitionLane {
 
     Next refused(ProducerBatch batch, int attempt, Failure failure) {
         if (!batch.isOpen() || attempt < batch.firstAttempt) {
-            return Next.GO_ON;
+            return Next.CONTINUE;
         }
-        if (batch.status != Status.ON_WIRE || attempt != batch.attempts) {
-            batch.doubts -= failure.definite() ? 1 : 0;
-            return Next.GO_ON;
+        if (batch.status != Status.IN_FLIGHT || attempt != batch.attempts) {
+            batch.attemptsInDoubt -= failure.definite() ? 1 : 0;
+            return Next.CONTINUE;
         }
         failures.refused(failure);
-        takeOffWire(batch);
-        batch.doubts += failure.definite() ? 0 : 1;
+        markWaiting(batch);
+        batch.attemptsInDoubt += failure.definite() ? 0 : 1;
         return switch (failure.code()) {
             case OUT_OF_ORDER_SEQUENCE, UNKNOWN_PRODUCER -> outOfOrder(batch, failure);
             case DUPLICATE_TOO_OLD -> {
                 failUnknown(batch, failure);
-                yield Next.GO_ON;
+                yield Next.CONTINUE;
             }
             case BUSY, READ_UNAVAILABLE -> {
                 draining = true;
                 yield Next.PAUSE;
             }
             case UNKNOWN_TOPIC, UNKNOWN_PARTITION -> {
-                loseWire();
+                onDisconnect();
                 yield Next.CHECK_TOPIC;
             }
             default -> {
                 // A retry with the same sequence settles an unknown outcome.
-                if (failure.code().retriable() || !failure.definite()) {
-                    loseWire();
+                if (failure.allowsIdempotentRetry()) {
+                    onDisconnect();
                     yield Next.FIND_LEADER;
                 }
                 window = maxInFlight;
                 fail(batch, failure);
-                yield Next.GO_ON;
+                yield Next.CONTINUE;
             }
         };
     }
@@ -228,38 +230,38 @@ final class PartitionLane {
         window = maxInFlight;
         if (batch != pending.get(0)) {
             draining = true;
-            return Next.GO_ON;
+            return Next.CONTINUE;
         }
         // Nothing before it is missing, so the partition has forgotten this identity, or an earlier failure broke it.
-        if (batch.isDoubtful()) {
+        if (batch.isInDoubt()) {
             failUnknown(
                     batch,
-                    givenUp != null && givenUp.identity().equals(batch.identity)
-                            ? failures.leftBehind(givenUp.failure())
+                    abandoned != null && abandoned.identity().equals(batch.identity)
+                            ? failures.afterAbandoned(abandoned.failure())
                             : failure);
         } else {
             identity = batch.identity != null && batch.identity.equals(identity) ? null : identity;
             notAppendedFrom(0);
         }
-        return Next.GO_ON;
+        return Next.CONTINUE;
     }
 
     /** The connection broke: batches in flight may have been appended. */
-    void loseWire() {
-        clearWire(1);
+    void onDisconnect() {
+        requeueInFlight(1);
     }
 
     /** The connection broke for this reason. If it is definite, there was no connection, and nothing was sent. */
-    void loseWire(Failure why) {
+    void onDisconnect(Failure why) {
         failures.disconnected(why);
-        clearWire(why.definite() ? 0 : 1);
+        requeueInFlight(why.definite() ? 0 : 1);
     }
 
-    private void clearWire(int doubts) {
+    private void requeueInFlight(int attemptsInDoubt) {
         for (ProducerBatch batch : pending) {
-            if (batch.status == Status.ON_WIRE) {
-                takeOffWire(batch);
-                batch.doubts += doubts;
+            if (batch.status == Status.IN_FLIGHT) {
+                markWaiting(batch);
+                batch.attemptsInDoubt += attemptsInDoubt;
             }
         }
         window = 1;
@@ -268,9 +270,9 @@ final class PartitionLane {
 
     /** Ends batches whose deadline is over. */
     void expire(long nowNanos) {
-        while (!pending.isEmpty() && pending.get(0).isOver(nowNanos)) {
+        while (!pending.isEmpty() && pending.get(0).isExpired(nowNanos)) {
             ProducerBatch head = pending.get(0);
-            if (head.status == Status.ON_WIRE || head.isDoubtful()) {
+            if (head.status == Status.IN_FLIGHT || head.isInDoubt()) {
                 failUnknown(head, failures.timedOut(head));
             } else {
                 fail(head, failures.notSent(head));
@@ -280,7 +282,7 @@ final class PartitionLane {
 
     /** Ends all batches, each with a failure that says whether it may have been appended. */
     void failAll(Failure failure) {
-        loseWire();
+        onDisconnect();
         for (ProducerBatch batch : List.copyOf(pending)) {
             if (batch.isOpen()) {
                 fail(batch, failure);
@@ -288,9 +290,12 @@ final class PartitionLane {
         }
     }
 
-    /** The batch was refused for good. If an earlier attempt may have succeeded, the outcome is unknown. */
+    /**
+     * The batch was refused with a non-retriable error. If an earlier attempt may have succeeded, the outcome is
+     * unknown.
+     */
     private void fail(ProducerBatch batch, Failure failure) {
-        if (batch.isDoubtful()) {
+        if (batch.isInDoubt()) {
             failUnknown(batch, failure);
             return;
         }
@@ -299,13 +304,14 @@ final class PartitionLane {
     }
 
     private void failUnknown(ProducerBatch batch, Failure failure) {
-        takeOffWire(batch);
-        if (batch.identity != null && (givenUp == null || !givenUp.identity().equals(batch.identity))) {
-            givenUp = new GivenUp(batch.identity, failure);
+        markWaiting(batch);
+        if (batch.identity != null
+                && (abandoned == null || !abandoned.identity().equals(batch.identity))) {
+            abandoned = new Abandoned(batch.identity, failure);
         }
-        // Doubtful batches still have to be settled under the old identity. The others get a new one.
+        // Batches in doubt still have to be settled under the old identity. The others get a new one.
         for (int i = pending.indexOf(batch) + 1; i < pending.size(); i++) {
-            if (pending.get(i).status == Status.WAITING && !pending.get(i).isDoubtful()) {
+            if (pending.get(i).status == Status.WAITING && !pending.get(i).isInDoubt()) {
                 notAppendedFrom(i);
                 break;
             }
@@ -322,11 +328,11 @@ final class PartitionLane {
         boolean current = first.identity != null && first.identity.equals(identity);
         for (ProducerBatch batch : pending.subList(index, pending.size())) {
             if (batch.isOpen() && batch.identity != null) {
-                takeOffWire(batch);
+                markWaiting(batch);
                 anySent |= batch != first;
                 batch.identity = null;
                 batch.firstAttempt = batch.attempts + 1;
-                batch.doubts = 0;
+                batch.attemptsInDoubt = 0;
             }
         }
         if (current && !anySent) {
@@ -348,10 +354,10 @@ final class PartitionLane {
         }
     }
 
-    private void takeOffWire(ProducerBatch batch) {
-        if (batch.status == Status.ON_WIRE) {
+    private void markWaiting(ProducerBatch batch) {
+        if (batch.status == Status.IN_FLIGHT) {
             batch.status = Status.WAITING;
-            onWire--;
+            inFlight--;
         }
     }
 }

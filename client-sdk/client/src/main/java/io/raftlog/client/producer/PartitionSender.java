@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
  * Sends the batches of one partition: moves them from the buffer to the lane when they are due, from the lane to the
  * leader when allowed, and searches the new leader when one fails.
  *
- * <p>Confined to the sender's loop, except for {@link #buffer}, {@link #signal}, {@link #isKnown} and {@link
+ * <p>Confined to the sender's loop, except for {@link #buffer}, {@link #signal}, {@link #updateTopic} and {@link
  * #hasLeader}.
  */
 final class PartitionSender {
-    /** What it needs from the owner of all partition senders. Called on the same loop. */
+    /** The services of the {@link RecordSender}. Called on the same loop. */
     interface Owner {
         /** @param encoded the bytes of each batch */
         void send(NodeAddress node, PartitionSender sender, List<ProducerBatch> batches, List<ByteBuffer> encoded);
@@ -53,18 +53,18 @@ final class PartitionSender {
     }
 
     /** The size up to which a leader puts batches into one Raft entry. */
-    private static final int MAX_TOGETHER_BYTES = 1 << 20;
+    private static final int MAX_REQUEST_BYTES = 1 << 20;
 
-    private static final long NO_REPLICAS_PAUSE_NANOS = 50_000_000;
+    private static final long NO_REPLICAS_BACKOFF_NANOS = 50_000_000;
 
     private final PartitionId partition;
-    private final int wantedBatchBytes;
+    private final int configuredBatchBytes;
     private final PartitionBuffer buffer;
     private final PartitionLane lane;
     private final LeaderSearch search;
     private final ClusterRouter router;
     private final Owner owner;
-    private final LingerPolicy gathering;
+    private final LingerPolicy linger;
     private final Queue<ProducerBatch> ended = new ArrayDeque<>();
 
     private final AtomicBoolean signalled = new AtomicBoolean();
@@ -72,9 +72,9 @@ final class PartitionSender {
     private volatile CachedTopic topic;
     private volatile boolean hasLeader;
     private @Nullable NodeAddress target;
-    private long pausedUntilNanos = System.nanoTime();
+    private long pausedUntilNanos;
     private boolean lingering;
-    private boolean identityAsked;
+    private boolean identityRequested;
     private boolean hadIdentity;
 
     PartitionSender(
@@ -86,22 +86,23 @@ final class PartitionSender {
             Owner owner) {
         this.topic = topic;
         this.partition = topic.partitionId(number);
-        this.wantedBatchBytes = settings.batchBytes();
+        this.configuredBatchBytes = settings.batchBytes();
         long deliveryTimeoutNanos = settings.deliveryTimeout().toNanos();
-        this.gathering = new LingerPolicy(settings.linger().toNanos(), deliveryTimeoutNanos);
+        this.linger = new LingerPolicy(settings.linger().toNanos(), deliveryTimeoutNanos);
         this.buffer = new PartitionBuffer(
-                settings.compression(), batchBytes(wantedBatchBytes, topic), arrays, deliveryTimeoutNanos);
+                settings.compression(), batchBytes(configuredBatchBytes, topic), arrays, deliveryTimeoutNanos);
         this.lane = new PartitionLane(topic.name() + "/" + number, settings.maxInFlight(), ended::add);
         this.search = router.searchLeader(partition);
         this.router = router;
         this.owner = owner;
+        this.pausedUntilNanos = router.clock().nanoTime();
     }
 
     /** Batches must not exceed the topic's limit. A single record may; then the node refuses it. */
     private static int batchBytes(int wanted, CachedTopic topic) {
         int limit = topic.maxMessageBytes();
-        // The limit also holds after the leader has compressed the batch, which makes noise larger: with snappy by a
-        // sixth.
+        // The limit also holds after the leader has compressed the batch, which can enlarge incompressible data: by a
+        // sixth with snappy.
         int headroom = topic.isCompressedByLeader() ? limit / 6 + 64 : 0;
         return Math.max(RecordBatch.HEADER_BYTES, Math.min(wanted, limit - headroom));
     }
@@ -111,11 +112,11 @@ final class PartitionSender {
     }
 
     /** Called with each record, from any thread: the topic may have other limits and more partitions by now. */
-    @SuppressWarnings("ReferenceEquality") // Topics may have thousands of partitions; this is asked for each record.
-    void isKnown(CachedTopic latest) {
+    @SuppressWarnings("ReferenceEquality") // Topics may have thousands of partitions; this runs for each record.
+    void updateTopic(CachedTopic latest) {
         if (latest != topic) {
             topic = latest;
-            buffer.batchBytes(batchBytes(wantedBatchBytes, latest));
+            buffer.batchBytes(batchBytes(configuredBatchBytes, latest));
         }
     }
 
@@ -155,14 +156,14 @@ final class PartitionSender {
         return node.equals(target);
     }
 
-    /** Does everything that is possible now. */
+    /** Closes due batches, expires overdue ones, sends what the lane allows, and completes settled ones. */
     void pump() {
-        long now = System.nanoTime();
+        long now = router.clock().nanoTime();
         collect(now);
         // The process may have been suspended since the last sweep.
         lane.expire(now);
         sendAll(now);
-        // Before futures complete, because their callbacks may send the next record at once.
+        // This comes before futures complete, because their callbacks may send the next record at once.
         if (isIdle()) {
             owner.leave(this);
         }
@@ -171,7 +172,7 @@ final class PartitionSender {
         }
     }
 
-    /** Sends also what is not due yet, and calls back when everything present now is settled. */
+    /** Sends the open batch too, and calls back when all current batches are settled. */
     void flush(Runnable whenSettled) {
         buffer.closeOpen();
         moveClosed();
@@ -185,11 +186,11 @@ final class PartitionSender {
         if (age < 0) {
             return;
         }
-        long due = gathering.dueNanos(lane);
-        boolean othersUnanswered = !lane.isEmpty();
+        long due = linger.dueNanos(lane);
+        boolean othersInFlight = !lane.isEmpty();
         if (buffer.closeOpen(due, now)) {
             moveClosed();
-            if (othersUnanswered) {
+            if (othersInFlight) {
                 owner.leave(this);
             } else {
                 owner.batchClosedEarly(this);
@@ -215,8 +216,8 @@ final class PartitionSender {
         if (lane.isEmpty() || now - pausedUntilNanos < 0) {
             return;
         }
-        if (lane.needsIdentity() && !identityAsked) {
-            identityAsked = true;
+        if (lane.needsIdentity() && !identityRequested) {
+            identityRequested = true;
             owner.findIdentity(this, hadIdentity);
         }
         NodeAddress node = target;
@@ -226,12 +227,12 @@ final class PartitionSender {
         }
         if (node == null) {
             router.metadata().refreshSoon();
-            pause(NO_REPLICAS_PAUSE_NANOS);
+            pause(NO_REPLICAS_BACKOFF_NANOS);
             return;
         }
-        for (List<ProducerBatch> next = lane.nextToSend(MAX_TOGETHER_BYTES);
+        for (List<ProducerBatch> next = lane.nextToSend(MAX_REQUEST_BYTES);
                 !next.isEmpty();
-                next = lane.nextToSend(MAX_TOGETHER_BYTES)) {
+                next = lane.nextToSend(MAX_REQUEST_BYTES)) {
             send(next, node, now);
         }
     }
@@ -246,12 +247,12 @@ final class PartitionSender {
                 bytes = batch.encode();
             } catch (Throwable e) {
                 // The codec's native library may be missing, or memory. Handled like an oversized batch.
-                lane.refused(batch, batch.attempt(), notEncoded(e));
+                lane.refused(batch, batch.attempts, notEncoded(e));
                 break;
             }
             if (bytes.remaining() > RecordBatch.MAX_BYTES) {
                 // Later batches go back to the lane.
-                lane.refused(batch, batch.attempt(), tooLarge(bytes.remaining()));
+                lane.refused(batch, batch.attempts, tooLarge(bytes.remaining()));
                 break;
             }
             sent.add(batch);
@@ -276,7 +277,7 @@ final class PartitionSender {
     }
 
     void begin(ProducerIdentity identity) {
-        identityAsked = false;
+        identityRequested = false;
         hadIdentity = true;
         lane.begin(identity);
         pump();
@@ -293,7 +294,7 @@ final class PartitionSender {
 
     void refused(NodeAddress node, ProducerBatch batch, int attempt, Failure failure) {
         switch (lane.refused(batch, attempt, failure)) {
-            case GO_ON -> {}
+            case CONTINUE -> {}
             case PAUSE -> pause(search.busy());
             case FIND_LEADER -> moveFrom(node, failure);
             case CHECK_TOPIC -> {
@@ -305,8 +306,8 @@ final class PartitionSender {
     }
 
     /** The connection to the node broke. */
-    void wireLost(NodeAddress node, Failure failure) {
-        lane.loseWire(failure);
+    void onDisconnect(NodeAddress node, Failure failure) {
+        lane.onDisconnect(failure);
         moveFrom(node, failure);
         pump();
     }
@@ -319,40 +320,40 @@ final class PartitionSender {
     }
 
     private void pause(long nanos) {
-        pausedUntilNanos = System.nanoTime() + nanos;
+        pausedUntilNanos = router.clock().nanoTime() + nanos;
         if (nanos > 0) {
             owner.later(nanos, this::pump);
         }
     }
 
     /**
-     * Called periodically: ends batches whose deadline is over, and leaves a silent leader if a newer one is known.
-     * True if the leader is silent.
+     * Called periodically: ends batches whose deadline is over, and leaves a stalled leader if a newer one is known.
+     * Returns whether the leader is stalled.
      */
-    boolean sweep(long silentNanos) {
-        long now = System.nanoTime();
-        boolean silent = lane.oldestOnWire()
-                .filter(batch -> now - batch.sentAtNanos() > silentNanos)
+    boolean sweep(long stallNanos) {
+        long now = router.clock().nanoTime();
+        boolean stalled = lane.oldestInFlight()
+                .filter(batch -> now - batch.sentAtNanos() > stallNanos)
                 .isPresent();
         NodeAddress node = target;
-        if (silent && node != null && search.newerThan(node).isPresent()) {
-            lane.loseWire();
+        if (stalled && node != null && search.newerThan(node).isPresent()) {
+            lane.onDisconnect();
             hasLeader = false;
             target = null;
         }
         pump();
-        return silent;
+        return stalled;
     }
 
     /** The partition does not exist any more. */
     void fail(Failure failure) {
-        buffer.shut();
+        buffer.closeForAppends();
         failAll(failure);
     }
 
-    /** Nothing of what was appended so far can be sent any more. */
+    /** Fails all buffered and in-flight batches. */
     void failAll(Failure failure) {
-        identityAsked = false;
+        identityRequested = false;
         buffer.closeOpen();
         moveClosed();
         lane.failAll(failure);

@@ -18,10 +18,14 @@ final class ProducerBatch {
     enum Status {
         /** Not in flight: never sent, or to be sent again. */
         WAITING,
-        ON_WIRE,
+        IN_FLIGHT,
         APPENDED,
         FAILED
     }
+
+    /** How long a batch in doubt may be retried. Leaves a margin for an attempt that is in flight at the end. */
+    private static final long MAX_RETRY_WINDOW_NANOS =
+            Sequences.REMEMBERED_FOR.minusMinutes(1).toNanos();
 
     private final RecordBatchBuilder records;
     private final List<DeliveryCallback> deliveries;
@@ -31,13 +35,13 @@ final class ProducerBatch {
 
     // The fields below belong to the lane.
     Status status = Status.WAITING;
+    /** Also the number of the latest attempt. */
     int attempts;
-
-    /** The first attempt under the current identity. Answers to earlier attempts are ignored. */
+    /** The first attempt under the current identity. Responses to earlier attempts are ignored. */
     int firstAttempt = 1;
 
-    /** How many attempts under the current identity ended without a definite answer. */
-    int doubts;
+    /** How many attempts under the current identity ended without a definite response. */
+    int attemptsInDoubt;
 
     @Nullable
     ProducerIdentity identity;
@@ -49,16 +53,12 @@ final class ProducerBatch {
     @Nullable
     Failure failure;
 
-    /** Leaves a margin for an attempt that is in flight at the end. */
-    private static final long MAY_BE_SENT_AGAIN_NANOS =
-            Sequences.REMEMBERED_FOR.minusMinutes(1).toNanos();
-
     private long firstSentAtNanos;
     private long sentAtNanos;
 
     /**
      * @param reservedBytes reserved in the memory budget
-     * @param deadlineNanos in {@link System#nanoTime}
+     * @param deadlineNanos by the client's clock
      */
     ProducerBatch(
             RecordBatchBuilder records, List<DeliveryCallback> deliveries, long reservedBytes, long deadlineNanos) {
@@ -85,23 +85,17 @@ final class ProducerBatch {
      * Whether it must not be retried: its deadline is over, or a partition that appended it may have forgotten that by
      * now.
      */
-    boolean isOver(long nowNanos) {
-        return deadlineNanos - nowNanos <= 0
-                || (isDoubtful() && nowNanos - firstSentAtNanos >= MAY_BE_SENT_AGAIN_NANOS);
-    }
-
-    /** The number of the latest attempt. */
-    int attempt() {
-        return attempts;
+    boolean isExpired(long nowNanos) {
+        return deadlineNanos - nowNanos <= 0 || (isInDoubt() && nowNanos - firstSentAtNanos >= MAX_RETRY_WINDOW_NANOS);
     }
 
     /** Whether it may have been appended. */
-    boolean isDoubtful() {
-        return doubts > 0;
+    boolean isInDoubt() {
+        return attemptsInDoubt > 0;
     }
 
     boolean isOpen() {
-        return status == Status.WAITING || status == Status.ON_WIRE;
+        return status == Status.WAITING || status == Status.IN_FLIGHT;
     }
 
     /** Encodes the batch with the identity and sequence that the lane assigned. */
@@ -127,11 +121,12 @@ final class ProducerBatch {
     }
 
     /**
-     * Reuses the array if it is certainly not read any more: the batch was sent once, and its answer proves that all of
-     * it has arrived. Otherwise an attempt may still be on its way out, and the array is left to the garbage collector.
+     * Reuses the array if it is certainly not read any more: the batch was sent once, and its response proves that all
+     * of it has arrived. Otherwise the transport may still be reading an attempt, and the array is left to the garbage
+     * collector.
      */
     void release() {
-        if (status == Status.APPENDED && attempts == 1 && doubts == 0 && !duplicate) {
+        if (status == Status.APPENDED && attempts == 1 && attemptsInDoubt == 0 && !duplicate) {
             records.release();
         }
     }

@@ -8,7 +8,8 @@ import java.time.Duration;
  *
  * <p>Immutable.
  *
- * @param maxInFlight unanswered batches per partition; at most as many as a partition remembers for deduplication
+ * @param maxInFlight the limit of unacknowledged batches per partition; at most as many as a partition remembers for
+ *     deduplication
  */
 public record ProducerSettings(
         int batchBytes,

@@ -3,6 +3,7 @@ package io.raftlog.client.producer;
 import io.raftlog.client.producer.PartitionBuffer.Added;
 import io.raftlog.client.routing.CachedTopic;
 import io.raftlog.client.routing.CallFailedException;
+import io.raftlog.client.routing.ClientClock;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.EventLoop;
 import io.raftlog.client.routing.Failure;
@@ -37,16 +38,17 @@ import org.slf4j.LoggerFactory;
  */
 public final class RecordSender implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RecordSender.class);
-    private static final AtomicInteger NUMBERS = new AtomicInteger();
+    private static final AtomicInteger THREAD_IDS = new AtomicInteger();
 
-    private static final Duration SWEEP = Duration.ofMillis(25);
-    private static final Duration SILENT = Duration.ofMillis(200);
-    private static final Duration IDENTITY_PAUSE = Duration.ofMillis(100);
+    private static final Duration SWEEP_INTERVAL = Duration.ofMillis(25);
+    private static final Duration STALL_TIMEOUT = Duration.ofMillis(200);
+    private static final Duration IDENTITY_BACKOFF = Duration.ofMillis(100);
 
     /** The memory of a buffered record besides its bytes: its future and its list entries. */
     private static final int OVERHEAD_BYTES = 64;
 
     private final ClusterRouter router;
+    private final ClientClock clock;
     private final ProducerSettings settings;
     private final boolean transactional;
     private final MemoryBudget memory;
@@ -63,26 +65,28 @@ public final class RecordSender implements AutoCloseable {
     // Confined to the loop.
     private final List<PartitionSender> waitingForFirstIdentity = new ArrayList<>();
     private @Nullable ProducerIdentity firstIdentity;
-    private final Set<NodeAddress> troubled = new HashSet<>();
+    private final Set<NodeAddress> failingNodes = new HashSet<>();
     private boolean sweeping;
-    private long refreshedAtNanos = System.nanoTime();
+    private long refreshedAtNanos;
 
     public RecordSender(ClusterRouter router, ProducerSettings settings) {
         this(router, settings, false);
-        loop.execute(this::askFirstIdentity);
+        loop.execute(this::requestFirstIdentity);
     }
 
     private RecordSender(ClusterRouter router, ProducerSettings settings, boolean transactional) {
         this.router = router;
+        this.clock = router.clock();
+        this.refreshedAtNanos = clock.nanoTime();
         this.settings = settings;
         this.transactional = transactional;
         this.memory = new MemoryBudget(settings.bufferBytes());
         this.arrays = new BatchArrays(settings.batchBytes(), settings.bufferBytes());
-        this.loop = new EventLoop("raftlog-producer-" + NUMBERS.incrementAndGet());
-        this.streams = new NodeStreams(router, loop, this::wireLost, troubled::remove);
+        this.loop = new EventLoop("raftlog-producer-" + THREAD_IDS.incrementAndGet(), clock);
+        this.streams = new NodeStreams(router, loop, this::onDisconnect, failingNodes::remove);
     }
 
-    /** A sender for one transaction after the other. Nothing may be appended before the first {@link #begin}. */
+    /** A sender for consecutive transactions. Nothing may be appended before the first {@link #begin}. */
     public static RecordSender ofTransactions(ClusterRouter router, ProducerSettings settings) {
         return new RecordSender(router, settings, true);
     }
@@ -97,7 +101,7 @@ public final class RecordSender implements AutoCloseable {
 
     /** The partition for the next record without a key. */
     public int stickyPartition(CachedTopic topic) {
-        return sticky.partition(topic, System.nanoTime());
+        return sticky.partition(topic, clock.nanoTime());
     }
 
     /** Whether the caller is in a callback of this producer, where it must not wait for the producer. */
@@ -117,12 +121,12 @@ public final class RecordSender implements AutoCloseable {
     public Optional<Failure> append(EncodedRecord record, DeliveryCallback delivery, long maxWaitNanos) {
         CachedTopic topic = record.topic();
         int partition = record.partition();
-        long most = RecordBatchBuilder.upperBound(record.key(), record.value(), record.headers());
-        long bytes = most + OVERHEAD_BYTES;
-        if (most > RecordBatch.MAX_UNCOMPRESSED_BYTES || bytes > memory.capacity()) {
+        long maxSize = RecordBatchBuilder.upperBound(record.key(), record.value(), record.headers());
+        long bytes = maxSize + OVERHEAD_BYTES;
+        if (maxSize > RecordBatch.MAX_UNCOMPRESSED_BYTES || bytes > memory.capacity()) {
             return Optional.of(Failure.of(
                     ErrorCode.RECORD_TOO_LARGE,
-                    "a record of about " + most + " bytes for " + topic.name() + "/" + partition
+                    "a record of about " + maxSize + " bytes for " + topic.name() + "/" + partition
                             + " fits neither a batch of at most " + RecordBatch.MAX_UNCOMPRESSED_BYTES
                             + " bytes nor a buffer of " + memory.capacity()));
         }
@@ -142,13 +146,13 @@ public final class RecordSender implements AutoCloseable {
                                 record.headers(),
                                 delivery,
                                 bytes,
-                                System.nanoTime());
+                                clock.nanoTime());
         switch (added) {
             case TO_OPEN_BATCH -> {}
             case AS_FIRST -> signal(sender);
             case AFTER_FULL_BATCH -> {
-                boolean muchIsWaiting = memory.used() > memory.capacity() / 2 && sender.hasLeader();
-                sticky.filledBatch(topic, partition, muchIsWaiting, System.nanoTime());
+                boolean backlogged = memory.used() > memory.capacity() / 2 && sender.hasLeader();
+                sticky.filledBatch(topic, partition, backlogged, clock.nanoTime());
                 signal(sender);
             }
             case NOT_ADDED -> {
@@ -185,7 +189,7 @@ public final class RecordSender implements AutoCloseable {
         PartitionId id = topic.partitionId(partition);
         PartitionSender known = senders.get(id);
         if (known != null) {
-            known.isKnown(topic);
+            known.updateTopic(topic);
             return known;
         }
         return senders.computeIfAbsent(
@@ -206,9 +210,9 @@ public final class RecordSender implements AutoCloseable {
         CompletableFuture<Void> done = new CompletableFuture<>();
         loop.execute(() -> {
             List<PartitionSender> all = List.copyOf(senders.values());
-            AtomicInteger left = new AtomicInteger(all.size() + 1);
+            AtomicInteger remaining = new AtomicInteger(all.size() + 1);
             Runnable settled = () -> {
-                if (left.decrementAndGet() == 0) {
+                if (remaining.decrementAndGet() == 0) {
                     done.complete(null);
                 }
             };
@@ -242,7 +246,7 @@ public final class RecordSender implements AutoCloseable {
         return Failure.of(ErrorCode.CLOSED, "the producer is closed");
     }
 
-    private void askFirstIdentity() {
+    private void requestFirstIdentity() {
         router.initProducer()
                 .whenComplete((identity, thrown) -> loop.execute(() -> {
                     if (thrown == null) {
@@ -251,64 +255,64 @@ public final class RecordSender implements AutoCloseable {
                         waitingForFirstIdentity.clear();
                         waiting.forEach(sender -> sender.begin(identity));
                     } else {
-                        identityRefused(thrown, this::askFirstIdentity);
+                        identityRefused(thrown, this::requestFirstIdentity);
                     }
                 }));
     }
 
-    private void askFreshIdentity(PartitionSender sender) {
+    private void requestFreshIdentity(PartitionSender sender) {
         router.initProducer()
                 .whenComplete((identity, thrown) -> loop.execute(() -> {
                     if (thrown == null) {
                         sender.begin(identity);
                     } else {
-                        identityRefused(thrown, () -> askFreshIdentity(sender));
+                        identityRefused(thrown, () -> requestFreshIdentity(sender));
                     }
                 }));
     }
 
-    private void identityRefused(Throwable thrown, Runnable again) {
+    private void identityRefused(Throwable thrown, Runnable retry) {
         if (closed && unsettled.get() == 0) {
             return;
         }
         LOG.warn("cannot get a producer id, will retry: {}", CallFailedException.failureOf(thrown));
-        loop.schedule(IDENTITY_PAUSE.toNanos(), again);
+        loop.schedule(IDENTITY_BACKOFF.toNanos(), retry);
     }
 
-    private void wireLost(NodeAddress node, Failure failure) {
-        if (!closed && troubled.add(node)) {
+    private void onDisconnect(NodeAddress node, Failure failure) {
+        if (!closed && failingNodes.add(node)) {
             LOG.warn("lost the stream to {}, looking for other leaders: {}", node, failure);
         }
         for (PartitionSender sender : senders.values()) {
             if (sender.sendsTo(node)) {
-                sender.wireLost(node, failure);
+                sender.onDisconnect(node, failure);
             }
         }
     }
 
-    private void keepSweeping() {
+    private void scheduleSweep() {
         if (!sweeping) {
             sweeping = true;
-            loop.schedule(SWEEP.toNanos(), this::sweep);
+            loop.schedule(SWEEP_INTERVAL.toNanos(), this::sweep);
         }
     }
 
     private void sweep() {
         sweeping = false;
         boolean busy = false;
-        boolean silence = false;
+        boolean stalled = false;
         for (PartitionSender sender : senders.values()) {
             if (!sender.isIdle()) {
                 busy = true;
-                silence |= sender.sweep(SILENT.toNanos());
+                stalled |= sender.sweep(STALL_TIMEOUT.toNanos());
             }
         }
-        if (silence && System.nanoTime() - refreshedAtNanos > SILENT.toNanos()) {
-            refreshedAtNanos = System.nanoTime();
+        if (stalled && clock.nanoTime() - refreshedAtNanos > STALL_TIMEOUT.toNanos()) {
+            refreshedAtNanos = clock.nanoTime();
             router.metadata().refreshSoon();
         }
         if (busy) {
-            keepSweeping();
+            scheduleSweep();
         }
     }
 
@@ -318,33 +322,33 @@ public final class RecordSender implements AutoCloseable {
         public void send(
                 NodeAddress node, PartitionSender sender, List<ProducerBatch> batches, List<ByteBuffer> encoded) {
             streams.send(node, sender, batches, encoded);
-            keepSweeping();
+            scheduleSweep();
         }
 
         @Override
         public void later(long delayNanos, Runnable task) {
             loop.schedule(delayNanos, task);
-            keepSweeping();
+            scheduleSweep();
         }
 
         @Override
         public void findIdentity(PartitionSender sender, boolean fresh) {
             ProducerIdentity first = firstIdentity;
             if (fresh && transactional) {
-                // After a batch that was not appended, the transaction is not whole.
+                // After a batch that was not appended, the transaction is incomplete.
                 loop.execute(() -> sender.failAll(Failure.of(
                         ErrorCode.INVALID_TRANSACTION_STATE,
                         "an earlier batch of the transaction was not appended to "
                                 + sender.topic().name() + "/"
                                 + sender.partition().partition())));
             } else if (fresh) {
-                askFreshIdentity(sender);
+                requestFreshIdentity(sender);
             } else if (first == null) {
                 waitingForFirstIdentity.add(sender);
             } else {
                 loop.execute(() -> sender.begin(first));
             }
-            keepSweeping();
+            scheduleSweep();
         }
 
         @Override
@@ -370,12 +374,12 @@ public final class RecordSender implements AutoCloseable {
 
         @Override
         public void batchClosedEarly(PartitionSender sender) {
-            sticky.mayLeave(sender.topic(), sender.partition().partition(), System.nanoTime());
+            sticky.mayLeave(sender.topic(), sender.partition().partition(), clock.nanoTime());
         }
 
         @Override
         public void leave(PartitionSender sender) {
-            sticky.leave(sender.topic(), sender.partition().partition(), System.nanoTime());
+            sticky.leave(sender.topic(), sender.partition().partition(), clock.nanoTime());
         }
     }
 }

@@ -10,31 +10,31 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
 /**
- * Chooses partitions for records without a key: stays with one until a batch is full, or several if much is waiting,
- * then takes the next. Each partition gets its turn before any gets a second one.
+ * Chooses partitions for records without a key: stays with one until a batch is full, or several if there is a backlog,
+ * then switches to the next. Partitions are used round-robin.
  *
  * <p>Thread-safe.
  */
 final class StickyPartitions {
     /** Long enough for records to share Raft entries, short enough not to delay readers of the other partitions. */
-    static final long LONGEST_STAY_NANOS = 50_000_000;
+    static final long MAX_STAY_NANOS = 50_000_000;
 
     /** How many batches a partition may be ahead of the others. */
-    static final int MOST_FULL_BATCHES = 8;
+    static final int MAX_FULL_BATCHES = 8;
 
-    /** @param order the order of the partitions; {@code turn} is the index of the current one */
-    private record Stay(List<Integer> order, int turn, int fullBatches, long sinceNanos) {
+    /** @param order the order of the partitions; {@code index} is the index of the current one */
+    private record Stay(List<Integer> order, int index, int fullBatches, long sinceNanos) {
         int partition() {
-            return order.get(turn);
+            return order.get(index);
         }
 
-        boolean isOver(long nowNanos) {
-            return nowNanos - sinceNanos >= LONGEST_STAY_NANOS;
+        boolean isExpired(long nowNanos) {
+            return nowNanos - sinceNanos >= MAX_STAY_NANOS;
         }
 
         Stay next(int partitionCount, long nowNanos) {
-            return turn + 1 < order.size()
-                    ? new Stay(order, turn + 1, 0, nowNanos)
+            return index + 1 < order.size()
+                    ? new Stay(order, index + 1, 0, nowNanos)
                     : new Stay(shuffled(partitionCount, partition()), 0, 0, nowNanos);
         }
     }
@@ -51,17 +51,17 @@ final class StickyPartitions {
     }
 
     /**
-     * A batch became full. Staying saves requests only if much is waiting; otherwise readers of other partitions would
-     * wait for nothing.
+     * A batch became full. Staying saves requests only if there is a backlog; otherwise it only delays the readers of
+     * other partitions.
      */
-    void filledBatch(CachedTopic topic, int partition, boolean muchIsWaiting, long nowNanos) {
+    void filledBatch(CachedTopic topic, int partition, boolean backlogged, long nowNanos) {
         stays.computeIfPresent(topic.id(), (id, known) -> {
             if (known.partition() != partition) {
                 return known;
             }
             int full = known.fullBatches() + 1;
-            return muchIsWaiting && full < MOST_FULL_BATCHES && !known.isOver(nowNanos)
-                    ? new Stay(known.order(), known.turn(), full, known.sinceNanos())
+            return backlogged && full < MAX_FULL_BATCHES && !known.isExpired(nowNanos)
+                    ? new Stay(known.order(), known.index(), full, known.sinceNanos())
                     : known.next(topic.partitionCount(), nowNanos);
         });
     }
@@ -69,12 +69,12 @@ final class StickyPartitions {
     /** A batch was sent before it was full; staying may fill the next one. */
     void mayLeave(CachedTopic topic, int partition, long nowNanos) {
         Stay known = stays.get(topic.id());
-        if (known != null && known.isOver(nowNanos)) {
+        if (known != null && known.isExpired(nowNanos)) {
             leave(topic, partition, nowNanos);
         }
     }
 
-    /** Takes the next partition: there is no reason to stay. */
+    /** Switches to the next partition, if this is the current one. */
     void leave(CachedTopic topic, int partition, long nowNanos) {
         stays.computeIfPresent(
                 topic.id(),

@@ -3,18 +3,18 @@
  *
  * <pre>
  *  RecordSender ─► PartitionBuffer ─► PartitionSender ◄──────────► NodeStreams
- *  memory budget   collects records   when to send, and to whom    a ProduceStream per node;
- *                  into batches            ▲                       matches answers to batches
+ *  memory budget   collects records   when and where to send       a ProduceStream per node;
+ *                  into batches            ▲                       matches responses to batches
  *                                          ▼
  *                                     PartitionLane
  *                                     what may be sent, in which sequence,
- *                                     and what each answer means
+ *                                     and what each response means
  *  └──── callers' threads ─────┘      └────────────────── the sender's loop ──────────────────┘
  * </pre>
  *
  * <p>Each partition has a buffer, a sender and a lane. Three rules keep records in order and free of duplicates: a
- * batch keeps its identity and sequence until it is certain that it was not appended; everything unanswered is sent
- * again in order; and batches of another identity wait until all before them have ended.
+ * batch keeps its identity and sequence until it is certain that it was not appended; unacknowledged batches are resent
+ * in order; and batches of another identity wait until all before them have ended.
  */
 @NullMarked
 package io.raftlog.client.producer;

@@ -4,29 +4,29 @@ import java.time.Duration;
 import java.util.random.RandomGenerator;
 
 /**
- * Growing delays between attempts: the first retry at once, then doubling from 10 ms to 200 ms, with 25% jitter.
+ * Exponential backoff: the first retry at once, then doubling from 10 ms to 200 ms, with 25% jitter.
  *
  * <p>Confined to one thread.
  */
 public final class Backoff {
-    private static final long FIRST_NANOS = Duration.ofMillis(10).toNanos();
-    private static final long LONGEST_NANOS = Duration.ofMillis(200).toNanos();
-    /** The step of a leader search that is repeated for about a second. */
-    private static final int SEARCH_STEP = 3;
+    private static final long INITIAL_NANOS = Duration.ofMillis(10).toNanos();
+    private static final long MAX_NANOS = Duration.ofMillis(200).toNanos();
+    /** A leader search stays at this step for about a second. */
+    private static final int PLATEAU_STEP = 3;
 
-    private static final int SEARCH_ATTEMPTS = 25;
+    private static final int PLATEAU_ATTEMPTS = 25;
 
     private final RandomGenerator random;
-    private final int patientAttempts;
+    private final int plateauAttempts;
     private int failures;
 
     public Backoff(RandomGenerator random) {
         this(random, 0);
     }
 
-    private Backoff(RandomGenerator random, int patientAttempts) {
+    private Backoff(RandomGenerator random, int plateauAttempts) {
         this.random = random;
-        this.patientAttempts = patientAttempts;
+        this.plateauAttempts = plateauAttempts;
     }
 
     /**
@@ -34,7 +34,7 @@ public final class Backoff {
      * second before they grow further.
      */
     static Backoff ofSearch(RandomGenerator random) {
-        return new Backoff(random, SEARCH_ATTEMPTS);
+        return new Backoff(random, PLATEAU_ATTEMPTS);
     }
 
     /** The delay after one more failure. */
@@ -43,11 +43,11 @@ public final class Backoff {
         if (exponent < 0) {
             return 0;
         }
-        if (exponent >= SEARCH_STEP && patientAttempts > 0) {
-            exponent = Math.max(SEARCH_STEP - 1, exponent - patientAttempts);
+        if (exponent >= PLATEAU_STEP && plateauAttempts > 0) {
+            exponent = Math.max(PLATEAU_STEP - 1, exponent - plateauAttempts);
         }
-        long pause = Math.min(LONGEST_NANOS, FIRST_NANOS << Math.min(exponent, 10));
-        return (long) (pause * (0.75 + 0.5 * random.nextDouble()));
+        long delay = Math.min(MAX_NANOS, INITIAL_NANOS << Math.min(exponent, 10));
+        return (long) (delay * (0.75 + 0.5 * random.nextDouble()));
     }
 
     public void reset() {

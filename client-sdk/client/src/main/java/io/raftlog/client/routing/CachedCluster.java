@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Immutable.
  *
  * @param metadataLeaderId 0 if there is none
- * @param version of the metadata; 0 if the node did not say
+ * @param version of the metadata; 0 if unknown
  * @param awaited founding nodes that have not joined yet. Clients cannot call these addresses
  */
 public record CachedCluster(
@@ -63,7 +63,7 @@ public record CachedCluster(
         return version != 0 && version < known.version;
     }
 
-    /** This copy, updated with a newer answer about some topics. */
+    /** This copy, updated with a newer response about some topics. */
     CachedCluster updated(CachedCluster newer) {
         Map<String, CachedTopic> merged = new HashMap<>(topics);
         merged.putAll(newer.topics);

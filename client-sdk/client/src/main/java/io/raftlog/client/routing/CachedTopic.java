@@ -37,7 +37,7 @@ public record CachedTopic(UUID id, TopicInfo info) {
         return info.getPartitionsCount();
     }
 
-    /** The largest batch that its partitions accept; unlimited if the node did not say. */
+    /** The largest batch that its partitions accept; unlimited if the setting is missing. */
     public int maxMessageBytes() {
         try {
             return Integer.parseInt(info.getEffectiveConfigsOrDefault(MAX_MESSAGE_BYTES, UNLIMITED));

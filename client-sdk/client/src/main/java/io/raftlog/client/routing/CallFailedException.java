@@ -19,14 +19,14 @@ public final class CallFailedException extends RuntimeException {
     }
 
     /**
-     * The failure of a future. Any exception other than this one is a defect, in the client or in a node's answer; then
-     * it is unknown whether the call had an effect.
+     * The failure of a future. Any exception other than this one is a defect, in the client or in a node's response;
+     * then it is unknown whether the call had an effect.
      */
     public static Failure failureOf(Throwable thrown) {
         Throwable cause = Futures.cause(thrown);
         if (cause instanceof CallFailedException failed) {
             return failed.failure();
         }
-        return Failure.of(ErrorCode.INTERNAL, "an answer could not be decoded: " + cause);
+        return Failure.of(ErrorCode.INTERNAL, "a response could not be decoded: " + cause);
     }
 }

@@ -1,29 +1,33 @@
 package io.raftlog.client.routing;
 
-import io.raftlog.common.DaemonThreads;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Runs short tasks after a delay, on a thread of its own. For each task either the task itself runs or, if the timer is
- * closed before, its replacement, so that no future stays open.
+ * closed before, its replacement, so that no future stays incomplete.
  *
  * <p>Thread-safe.
  */
 public final class ClientTimer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClientTimer.class);
 
-    private final ScheduledThreadPoolExecutor thread;
+    private final ClientClock clock;
+    private final EventLoop loop;
     private final Set<Waiting> waiting = ConcurrentHashMap.newKeySet();
 
-    ClientTimer(String name) {
-        thread = new ScheduledThreadPoolExecutor(1, DaemonThreads.named(name));
+    private volatile boolean closed;
+
+    ClientTimer(String name, ClientClock clock) {
+        this.clock = clock;
+        this.loop = new EventLoop(name, clock);
+    }
+
+    public ClientClock clock() {
+        return clock;
     }
 
     /** Runs the task once after the delay; never if the timer is closed before. */
@@ -40,16 +44,18 @@ public final class ClientTimer implements AutoCloseable {
     public void later(Duration delay, Runnable task, Runnable whenClosed) {
         Waiting added = new Waiting(task, whenClosed);
         waiting.add(added);
-        try {
-            thread.schedule(added, delay.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (RejectedExecutionException e) {
+        if (closed) {
             added.close();
+        } else {
+            long deadline = clock.nanoTime() + delay.toNanos();
+            loop.execute(() -> loop.scheduleAt(deadline, added));
         }
     }
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        closed = true;
+        loop.stop();
         waiting.forEach(Waiting::close);
     }
 

@@ -1,11 +1,10 @@
 package io.raftlog.client.routing;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
-import io.raftlog.protocol.v1.FetchPartition;
-import io.raftlog.protocol.v1.FetchRequest;
-import io.raftlog.protocol.v1.FetchedPartition;
 import io.raftlog.protocol.v1.GetMetadataResponse;
 import io.raftlog.protocol.v1.ListOffsetsPartition;
 import io.raftlog.protocol.v1.ListOffsetsRequest;
@@ -13,7 +12,6 @@ import io.raftlog.protocol.v1.NodeInfo;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** Translates between protocol messages and the client's types. Decides nothing. */
 public final class ClientWire {
@@ -39,14 +37,14 @@ public final class ClientWire {
         return new NodeAddress(host, port).requireDialable();
     }
 
-    static CachedCluster decode(GetMetadataResponse answer) {
+    static CachedCluster decode(GetMetadataResponse response) {
         return CachedCluster.of(
-                answer.getClusterId(),
-                answer.getMetadataLeaderId(),
-                answer.getMetadataVersion(),
-                addresses(answer.getNodesList()),
-                addresses(answer.getAwaitedNodesList()),
-                answer.getTopicsList().stream()
+                response.getClusterId(),
+                response.getMetadataLeaderId(),
+                response.getMetadataVersion(),
+                addresses(response.getNodesList()),
+                addresses(response.getAwaitedNodesList()),
+                response.getTopicsList().stream()
                         .filter(topic -> !topic.hasError())
                         .map(CachedTopic::of)
                         .toList());
@@ -60,42 +58,27 @@ public final class ClientWire {
         return addresses;
     }
 
-    static FetchRequest encode(FetchCall ask) {
-        FetchRequest.Builder request = FetchRequest.newBuilder()
-                .setMaxWaitMs((int) ask.maxWait().toMillis())
-                .setMinBytes(ask.minBytes())
-                .setMaxBytes(ask.maxBytes());
-        for (FetchCall.Part part : ask.parts()) {
-            request.addPartitions(FetchPartition.newBuilder()
-                    .setPartition(encode(part.partition()))
-                    .setOffset(part.offset())
-                    .setMaxBytes(part.maxBytes()));
+    /** Throws {@link CallFailedException} if the response has a field named {@code error}, and that is set. */
+    public static void checkError(Message response) {
+        FieldDescriptor field = response.getDescriptorForType().findFieldByName("error");
+        if (field != null && response.hasField(field)) {
+            throw new CallFailedException(Failure.of((io.raftlog.protocol.v1.Error) response.getField(field)));
         }
-        return request.build();
-    }
-
-    static Fetched decode(FetchedPartition fetched) {
-        return new Fetched(
-                decode(fetched.getPartition()),
-                fetched.hasError() ? Optional.of(Failure.of(fetched.getError())) : Optional.empty(),
-                fetched.getHighWatermark(),
-                fetched.getLogStartOffset(),
-                ByteStrings.arrayBacked(fetched.getBatches()));
     }
 
     static ListOffsetsRequest encode(PartitionId partition, OffsetQuery query) {
-        ListOffsetsPartition.Builder asked = ListOffsetsPartition.newBuilder().setPartition(encode(partition));
+        ListOffsetsPartition.Builder request = ListOffsetsPartition.newBuilder().setPartition(encode(partition));
         if (query instanceof OffsetQuery.Earliest) {
-            asked.setEarliest(true);
+            request.setEarliest(true);
         } else if (query instanceof OffsetQuery.Latest) {
-            asked.setLatest(true);
+            request.setLatest(true);
         } else if (query instanceof OffsetQuery.HighWatermark) {
-            asked.setHighWatermark(true);
+            request.setHighWatermark(true);
         } else if (query instanceof OffsetQuery.AtTime at) {
-            asked.setTimestamp(at.timestampMs());
+            request.setTimestamp(at.timestampMs());
         } else {
             throw new AssertionError(query);
         }
-        return ListOffsetsRequest.newBuilder().addPartitions(asked).build();
+        return ListOffsetsRequest.newBuilder().addPartitions(request).build();
     }
 }

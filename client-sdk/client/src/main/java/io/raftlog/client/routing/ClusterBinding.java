@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Binds a client to one cluster: the configured one, or that of the first answer. Every call names the cluster, and the
- * node checks it. Checking once per connection would not be enough, because gRPC may reconnect between two calls.
+ * Binds a client to one cluster: the configured one, or that of the first response. Every call names the cluster, and
+ * the node checks it. Checking once per connection would not be enough, because gRPC may reconnect between two calls.
  *
  * <p>Thread-safe.
  */
@@ -27,12 +27,12 @@ final class ClusterBinding implements ClientInterceptor {
     }
 
     /** Binds to the first id, and throws {@link CallFailedException} for any other one. */
-    void require(NodeAddress node, String answering) {
-        clusterId.compareAndSet(null, answering);
+    void require(NodeAddress node, String reported) {
+        clusterId.compareAndSet(null, reported);
         String own = clusterId.get();
-        if (!answering.equals(own)) {
+        if (!reported.equals(own)) {
             throw new CallFailedException(
-                    wrongCluster(node, "it belongs to cluster \"" + answering + "\", not to \"" + own + "\""));
+                    wrongCluster(node, "it belongs to cluster \"" + reported + "\", not to \"" + own + "\""));
         }
     }
 

@@ -20,22 +20,22 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client's copy of the metadata: everything at the start, then updates for the topics in use.
+ * The client's copy of the metadata: everything at the start, then periodic refreshes of the topics in use.
  *
- * <p>Nodes answer from their own copies, which may be behind. So a topic counts as deleted only if all nodes that
- * answer say so, and an answer older than the cached copy is used only if no node has a newer one.
+ * <p>Nodes respond from their own copies, which may be stale. So a topic counts as deleted only if all responding nodes
+ * agree, and a response older than the cached copy is used only if no node has a newer one.
  *
  * <p>Thread-safe.
  */
 public final class ClusterMetadata {
-    private static final Duration FRESH = Duration.ofSeconds(10);
-    private static final Duration BETWEEN_REFRESHES = Duration.ofMillis(20);
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration REFRESH_BACKOFF = Duration.ofMillis(20);
 
     private final ClusterBinding cluster;
     private final Connections connections;
     private final LeaderTable leaders;
     private final ClientTimer timer;
-    private final Duration patience;
+    private final Duration attemptTimeout;
     private final Supplier<List<NodeAddress>> nodes;
     private final Set<String> topicsInUse = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean refreshing = new AtomicBoolean();
@@ -46,13 +46,13 @@ public final class ClusterMetadata {
             Connections connections,
             LeaderTable leaders,
             ClientTimer timer,
-            Duration patience,
+            Duration attemptTimeout,
             Supplier<List<NodeAddress>> nodes) {
         this.cluster = cluster;
         this.connections = connections;
         this.leaders = leaders;
         this.timer = timer;
-        this.patience = patience;
+        this.attemptTimeout = attemptTimeout;
         this.nodes = nodes;
     }
 
@@ -65,13 +65,15 @@ public final class ClusterMetadata {
         return view.topic(topic);
     }
 
-    /** The topic; asks all nodes if it is not cached. Fails with a node's refusal if all say that it does not exist. */
+    /**
+     * The topic, from the cache or else from all nodes. Fails with a node's refusal if all say that it does not exist.
+     */
     public CompletableFuture<CachedTopic> topic(String name) {
         Optional<CachedTopic> known = known(name);
         CompletableFuture<CachedTopic> topic =
                 known.isPresent() ? CompletableFuture.completedFuture(known.get()) : lookUp(name);
         return topic.thenApply(found -> {
-            // Only existing topics: others would be refreshed for ever.
+            // Unknown topics are not added, because they would be refreshed forever.
             topicsInUse.add(name);
             return found;
         });
@@ -92,16 +94,16 @@ public final class ClusterMetadata {
 
     /** The current topic; does not use the cache. */
     public CompletableFuture<CachedTopic> lookUp(String name) {
-        return new TopicLookup(this, name, null).begin(nodes.get());
+        return new TopicLookup(this, name, null).start(nodes.get());
     }
 
     /**
-     * Asks whether a topic was deleted, after a node has said that there is no such partition. Empty if it was not, or
-     * if this cannot be found out. Does not fail.
+     * Checks whether a topic was deleted, after a node has reported an unknown partition. Empty if the topic exists or
+     * the check fails.
      */
     public CompletableFuture<Optional<TopicEnd>> endOf(CachedTopic topic) {
         return new TopicLookup(this, topic.name(), topic.id())
-                .begin(nodes.get())
+                .start(nodes.get())
                 .handle((now, thrown) -> {
                     if (thrown == null) {
                         return now.id().equals(topic.id()) ? Optional.empty() : Optional.of(TopicEnd.CREATED_AGAIN);
@@ -114,38 +116,38 @@ public final class ClusterMetadata {
 
     /** The whole metadata, from any node. */
     public CompletableFuture<CachedCluster> all() {
-        return refresh(Set.of(), patience);
+        return refresh(Set.of(), attemptTimeout);
     }
 
-    /** The first call of a process, which may take seconds on a busy machine. */
-    CompletableFuture<CachedCluster> first(Duration longest) {
-        return refresh(Set.of(), longest);
+    /** Fetches the initial metadata. The first call of a process may take seconds on a busy machine. */
+    CompletableFuture<CachedCluster> bootstrap(Duration timeout) {
+        return refresh(Set.of(), timeout);
     }
 
     CompletableFuture<CachedCluster> refresh() {
-        return refresh(Set.copyOf(topicsInUse), patience);
+        return refresh(Set.copyOf(topicsInUse), attemptTimeout);
     }
 
-    private CompletableFuture<CachedCluster> refresh(Set<String> topics, Duration longest) {
+    private CompletableFuture<CachedCluster> refresh(Set<String> topics, Duration timeout) {
         AtomicReference<CachedCluster> older = new AtomicReference<>();
         long known = view.version();
-        return HedgedCall.firstAnswer(
+        return HedgedCall.firstResponse(
                         nodes.get(),
-                        node -> ask(node, topics, longest)
-                                .thenApply(answer -> requireNotBehind(node, answer.view(), older)),
+                        node -> request(node, topics, timeout)
+                                .thenApply(response -> requireNotBehind(node, response.view(), older)),
                         timer)
-                .handle((heard, thrown) ->
-                        heard != null ? adopt(heard) : settleFor(orElse(older.get(), thrown), known));
+                .handle((received, thrown) ->
+                        received != null ? adopt(received) : acceptOlder(orElse(older.get(), thrown), known));
     }
 
     private CachedCluster requireNotBehind(
-            NodeAddress node, CachedCluster heard, AtomicReference<CachedCluster> older) {
-        if (heard.isBehind(view)) {
-            older.set(heard);
+            NodeAddress node, CachedCluster received, AtomicReference<CachedCluster> older) {
+        if (received.isBehind(view)) {
+            older.set(received);
             throw new CallFailedException(Failure.of(
                     ErrorCode.NOT_READY, "node at " + node + " has metadata older than that of other nodes"));
         }
-        return heard;
+        return received;
     }
 
     /** If no reachable node has a newer copy, the older one is used. */
@@ -157,11 +159,11 @@ public final class ClusterMetadata {
     }
 
     /**
-     * @param known the version that was cached when the request was sent; the answer counts as current unless the cache
-     *     has changed since
+     * @param known the version that was cached when the request was sent; the response counts as current unless the
+     *     cache has changed since
      */
-    private synchronized CachedCluster settleFor(CachedCluster older, long known) {
-        return view.version() == known ? take(older) : adopt(older);
+    private synchronized CachedCluster acceptOlder(CachedCluster older, long known) {
+        return view.version() == known ? replace(older) : adopt(older);
     }
 
     /** Refreshes in the background after leaders have changed, unless a refresh is in progress. */
@@ -169,20 +171,20 @@ public final class ClusterMetadata {
         if (!refreshing.compareAndSet(false, true)) {
             return;
         }
-        refresh().whenComplete((newer, thrown) -> timer.later(BETWEEN_REFRESHES, () -> refreshing.set(false)));
+        refresh().whenComplete((newer, thrown) -> timer.later(REFRESH_BACKOFF, () -> refreshing.set(false)));
     }
 
     /**
-     * @param turn makes the next refresh ask another node first, so that one whose copy does not advance is not used
-     *     for ever
+     * @param rotateNodes makes the next refresh start at another node, so that a node with a stale copy is not used
+     *     forever
      */
-    void keepFresh(Runnable turn) {
-        timer.later(FRESH, () -> {
+    void scheduleRefresh(Runnable rotateNodes) {
+        timer.later(REFRESH_INTERVAL, () -> {
             if (!topicsInUse.isEmpty()) {
-                turn.run();
+                rotateNodes.run();
                 refreshSoon();
             }
-            keepFresh(turn);
+            scheduleRefresh(rotateNodes);
         });
     }
 
@@ -200,42 +202,45 @@ public final class ClusterMetadata {
         view = view.without(topic);
     }
 
-    synchronized CachedCluster adopt(CachedCluster heard) {
-        if (heard.isBehind(view)) {
-            leaders.adopt(heard);
-            return heard;
+    synchronized CachedCluster adopt(CachedCluster received) {
+        if (received.isBehind(view)) {
+            leaders.adopt(received);
+            return received;
         }
-        return take(heard);
+        return replace(received);
     }
 
-    private synchronized CachedCluster take(CachedCluster heard) {
-        view = view.updated(heard);
-        leaders.adopt(heard);
-        return heard;
+    private synchronized CachedCluster replace(CachedCluster received) {
+        view = view.updated(received);
+        leaders.adopt(received);
+        return received;
     }
 
-    /** The first of these nodes to answer. Fails with {@code UNREACHABLE} or {@code WRONG_CLUSTER} if none does. */
-    CompletableFuture<NodeAddress> answering(List<NodeAddress> candidates) {
-        // One topic, if any is known: without a name, the answer would have them all.
+    /**
+     * Completes with the first of these nodes to respond. Fails with {@code UNREACHABLE} or {@code WRONG_CLUSTER} if
+     * none does.
+     */
+    CompletableFuture<NodeAddress> probe(List<NodeAddress> candidates) {
+        // The request names one topic, because the response would otherwise contain all of them.
         Set<String> one = view.topics().keySet().stream().limit(1).collect(Collectors.toSet());
-        return HedgedCall.firstAnswer(candidates, node -> ask(node, one).thenApply(answer -> node), timer);
+        return HedgedCall.firstResponse(candidates, node -> request(node, one).thenApply(response -> node), timer);
     }
 
-    CompletableFuture<MetadataResponse> ask(NodeAddress node, Collection<String> topics) {
-        return ask(node, topics, patience);
+    CompletableFuture<MetadataResponse> request(NodeAddress node, Collection<String> topics) {
+        return request(node, topics, attemptTimeout);
     }
 
-    private CompletableFuture<MetadataResponse> ask(NodeAddress node, Collection<String> topics, Duration longest) {
+    private CompletableFuture<MetadataResponse> request(NodeAddress node, Collection<String> topics, Duration timeout) {
         GetMetadataRequest request =
                 GetMetadataRequest.newBuilder().addAllTopics(topics).build();
         return connections
                 .to(node)
-                .call(ClusterGrpc.getGetMetadataMethod(), request, longest)
-                .thenApply(answer -> {
-                    ClusterRouter.throwIf(answer.hasError() ? answer.getError() : null);
-                    MetadataResponse heard = MetadataResponse.of(node, answer);
-                    cluster.require(node, heard.view().clusterId());
-                    return heard;
+                .call(ClusterGrpc.getGetMetadataMethod(), request, timeout)
+                .thenApply(response -> {
+                    ClientWire.checkError(response);
+                    MetadataResponse received = MetadataResponse.of(node, response);
+                    cluster.require(node, received.view().clusterId());
+                    return received;
                 });
     }
 }

@@ -1,21 +1,21 @@
 package io.raftlog.client.routing;
 
+import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.BrokerGrpc;
-import io.raftlog.protocol.v1.Error;
+import io.raftlog.protocol.v1.FetchRequest;
 import io.raftlog.protocol.v1.FetchResponse;
+import io.raftlog.protocol.v1.FetchedPartition;
 import io.raftlog.protocol.v1.InitProducerRequest;
-import io.raftlog.protocol.v1.InitProducerResponse;
-import io.raftlog.protocol.v1.ListOffsetsResponse;
 import io.raftlog.protocol.v1.ListedOffset;
-import io.raftlog.protocol.v1.TrimPartitionRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the client's calls to the right nodes, with deadlines and retries. Futures fail with {@link
- * CallFailedException}, and complete on transport threads, which must not be blocked.
+ * CallFailedException}, also if the response carries an error. They complete on transport threads, which must not be
+ * blocked.
  *
  * <p>Thread-safe.
  */
@@ -41,42 +42,55 @@ public final class ClusterRouter implements AutoCloseable {
     /** Thread-safe. */
     private static final RandomGenerator RANDOM = new Random();
 
-    private static final Duration LONGEST_READ_ATTEMPT = Duration.ofSeconds(3);
-    private static final Duration LONGEST_FIRST_ATTEMPT = Duration.ofSeconds(10);
+    private static final Duration MAX_ATTEMPT_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration MAX_BOOTSTRAP_TIMEOUT = Duration.ofSeconds(10);
 
     private final List<NodeAddress> bootstrapServers;
     private final String clientId;
     private final Duration requestTimeout;
+    private final Duration attemptTimeout;
     private final Connections connections;
-    private final ClientTimer timer = new ClientTimer("raftlog-client-timer");
+    private final ClientTimer timer;
     private final LeaderTable leaders = new LeaderTable();
     private final ClusterMetadata metadata;
     private final CoordinatorSearch coordinator;
-    private final AtomicInteger turn = new AtomicInteger(RANDOM.nextInt(1 << 16));
+    private final AtomicInteger rotation = new AtomicInteger(RANDOM.nextInt(1 << 16));
 
     private ClusterRouter(
-            List<NodeAddress> bootstrapServers, String clientId, Duration requestTimeout, @Nullable String clusterId) {
+            List<NodeAddress> bootstrapServers,
+            String clientId,
+            Duration requestTimeout,
+            @Nullable String clusterId,
+            ClientClock clock) {
         this.bootstrapServers = List.copyOf(bootstrapServers);
         this.clientId = clientId;
         this.requestTimeout = requestTimeout;
+        this.attemptTimeout = min(MAX_ATTEMPT_TIMEOUT, requestTimeout);
+        this.timer = new ClientTimer("raftlog-client-timer", clock);
         ClusterBinding cluster = new ClusterBinding(clusterId);
         this.connections = new Connections(clientId, cluster);
-        this.metadata = new ClusterMetadata(cluster, connections, leaders, timer, readAttempt(), this::nodes);
+        this.metadata = new ClusterMetadata(cluster, connections, leaders, timer, attemptTimeout, this::nodes);
         this.coordinator = new CoordinatorSearch(metadata::view, this::nodes);
     }
 
     /**
-     * Connects to the cluster; returns when a node has answered.
+     * Connects to the cluster, and returns when a node has responded.
      *
-     * @param clusterId the expected cluster; null for that of the first answer
-     * @throws CallFailedException if no node answers
+     * @param clusterId the expected cluster; null for that of the first response
+     * @throws CallFailedException if no node responds
      */
     public static ClusterRouter connect(
-            List<NodeAddress> bootstrapServers, String clientId, Duration requestTimeout, @Nullable String clusterId) {
-        ClusterRouter router = new ClusterRouter(bootstrapServers, clientId, requestTimeout, clusterId);
+            List<NodeAddress> bootstrapServers,
+            String clientId,
+            Duration requestTimeout,
+            @Nullable String clusterId,
+            ClientClock clock) {
+        ClusterRouter router = new ClusterRouter(bootstrapServers, clientId, requestTimeout, clusterId, clock);
         try {
-            router.metadata.first(min(LONGEST_FIRST_ATTEMPT, requestTimeout)).join();
-            router.metadata.keepFresh(router.turn::incrementAndGet);
+            router.metadata
+                    .bootstrap(min(MAX_BOOTSTRAP_TIMEOUT, requestTimeout))
+                    .join();
+            router.metadata.scheduleRefresh(router.rotation::incrementAndGet);
             return router;
         } catch (CompletionException e) {
             router.close();
@@ -101,6 +115,10 @@ public final class ClusterRouter implements AutoCloseable {
         return timer;
     }
 
+    public ClientClock clock() {
+        return timer.clock();
+    }
+
     public LeaderSearch searchLeader(PartitionId partition) {
         return new LeaderSearch(partition, leaders, metadata::view, RANDOM);
     }
@@ -109,195 +127,205 @@ public final class ClusterRouter implements AutoCloseable {
         return connections.to(node).openProduce(listener);
     }
 
-    /** One attempt, at one node. */
-    public CompletableFuture<List<Fetched>> fetch(NodeAddress node, FetchCall ask, Duration deadline) {
+    /** Fetches from one node, without retries. Cancelling the future cancels the call. */
+    public CompletableFuture<Map<PartitionId, FetchedPartition>> fetch(
+            NodeAddress node, FetchRequest request, Duration timeout) {
         CompletableFuture<FetchResponse> call =
-                connections.to(node).call(BrokerGrpc.getFetchMethod(), ClientWire.encode(ask), deadline);
-        CompletableFuture<List<Fetched>> fetched = call.thenApply(answer ->
-                answer.getPartitionsList().stream().map(ClientWire::decode).toList());
-        fetched.whenComplete((answer, thrown) -> {
-            if (fetched.isCancelled()) {
+                connections.to(node).call(BrokerGrpc.getFetchMethod(), request, timeout);
+        CompletableFuture<Map<PartitionId, FetchedPartition>> result = call.thenApply(response -> {
+            Map<PartitionId, FetchedPartition> partitions = new LinkedHashMap<>();
+            response.getPartitionsList().forEach(each -> partitions.put(ClientWire.decode(each.getPartition()), each));
+            return partitions;
+        });
+        result.whenComplete((partitions, thrown) -> {
+            if (result.isCancelled()) {
                 call.cancel(false);
             }
         });
-        return fetched;
+        return result;
     }
 
-    /** Asks the partition's leader, with retries until the request timeout is over. */
-    public CompletableFuture<OffsetQuery.Answer> offset(PartitionId partition, OffsetQuery query) {
-        return askLeader(partition, BrokerGrpc.getListOffsetsMethod(), ClientWire.encode(partition, query), answer -> {
-            ListedOffset listed = only(answer);
-            throwIf(listed.hasError() ? listed.getError() : null);
-            return new OffsetQuery.Answer(listed.getOffset(), listed.getTimestamp());
-        });
+    /** Looks up an offset at the partition's leader. */
+    public CompletableFuture<ListedOffset> offset(PartitionId partition, OffsetQuery query) {
+        return callLeader(
+                partition, BrokerGrpc.getListOffsetsMethod(), ClientWire.encode(partition, query), response -> {
+                    if (response.getPartitionsCount() != 1) {
+                        throw new CallFailedException(Failure.of(
+                                ErrorCode.INTERNAL,
+                                "requested the offset of one partition, got " + response.getPartitionsCount()));
+                    }
+                    ClientWire.checkError(response.getPartitions(0));
+                    return response.getPartitions(0);
+                });
     }
 
-    /** Makes the partition's leader delete records below an offset. Completes with the first offset kept. */
-    public CompletableFuture<Long> trim(PartitionId partition, long beforeOffset) {
-        TrimPartitionRequest request = TrimPartitionRequest.newBuilder()
-                .setPartition(ClientWire.encode(partition))
-                .setBeforeOffset(beforeOffset)
-                .build();
-        // Retrying is safe: the start offset only grows.
-        return askLeader(partition, BrokerGrpc.getTrimPartitionMethod(), request, answer -> {
-            throwIf(answer.hasError() ? answer.getError() : null);
-            return answer.getLogStartOffset();
-        });
-    }
-
-    /** A new producer identity, never used before. */
+    /** Allocates a producer id. Retries are safe: a lost response only leaves an id unused. */
     public CompletableFuture<ProducerIdentity> initProducer() {
         Backoff backoff = new Backoff(RANDOM);
         return Retry.untilDeadline(
                 BrokerGrpc.getInitProducerMethod(),
-                deadline(),
-                () -> ask(
-                        nextNode(),
-                        BrokerGrpc.getInitProducerMethod(),
-                        InitProducerRequest.getDefaultInstance(),
-                        readAttempt(),
-                        ClusterRouter::identity),
-                // A retry is safe: if the answer was lost, an identity stays unused.
-                failure -> !failure.definite() || failure.code().retriable(),
+                deadline(requestTimeout),
+                () -> call(
+                                nextNodes().get(0),
+                                BrokerGrpc.getInitProducerMethod(),
+                                InitProducerRequest.getDefaultInstance())
+                        .thenApply(response ->
+                                new ProducerIdentity(response.getProducerId(), (short) response.getProducerEpoch())),
+                Failure::allowsIdempotentRetry,
                 backoff::nextNanos,
                 timer);
     }
 
-    /**
-     * Sends a change to any node. It is retried at other nodes after a temporary refusal, but not if it may have been
-     * made. So it is sent only to a node that has just answered: the connection to a machine that has lost power looks
-     * sound for seconds.
-     */
-    public <Q, A> CompletableFuture<A> change(
-            MethodDescriptor<Q, A> method, Q request, Function<A, @Nullable Error> error) {
-        Backoff backoff = new Backoff(RANDOM);
-        long deadline = deadline();
-        return Retry.untilDeadline(
-                method,
-                deadline,
-                () -> metadata.answering(nextNodes())
-                        .thenCompose(node -> ask(node, method, request, until(deadline), answer -> {
-                            throwIf(error.apply(answer));
-                            return answer;
-                        })),
-                failure -> failure.definite() && failure.code().retriable(),
-                backoff::nextNanos,
-                timer);
+    /** Sends a request to one node, without retries. */
+    public <Q, A extends Message> CompletableFuture<A> call(
+            NodeAddress node, MethodDescriptor<Q, A> method, Q request) {
+        return call(node, method, request, attemptTimeout);
     }
 
-    /** One attempt of a read at one node. */
-    public <Q, A> CompletableFuture<A> read(NodeAddress node, MethodDescriptor<Q, A> method, Q request) {
-        return ask(node, method, request, readAttempt(), Function.identity());
-    }
-
-    /** Like {@link #read}, for reads that can be refused. */
-    public <Q, A> CompletableFuture<A> read(
-            NodeAddress node, MethodDescriptor<Q, A> method, Q request, Function<A, @Nullable Error> error) {
-        return ask(node, method, request, readAttempt(), answer -> {
-            throwIf(error.apply(answer));
-            return answer;
+    private <Q, A extends Message> CompletableFuture<A> call(
+            NodeAddress node, MethodDescriptor<Q, A> method, Q request, Duration timeout) {
+        return connections.to(node).call(method, request, timeout).thenApply(response -> {
+            ClientWire.checkError(response);
+            return response;
         });
     }
 
     /**
-     * Asks the group coordinator, with retries until {@code patience} is over. Only for requests that may be repeated.
+     * Sends a request that is not idempotent to any node. It is retried after a retriable refusal, but not if its
+     * outcome is unknown. The node is probed first, because a connection to a machine that has lost power looks healthy
+     * for seconds.
      */
-    public <Q, A> CompletableFuture<A> askCoordinator(
-            MethodDescriptor<Q, A> method, Q request, Function<A, @Nullable Error> error, Duration patience) {
-        return askCoordinator(method, request, error, Function.identity(), patience);
-    }
-
-    /** Like the above. If {@code decode} throws, the answer counts as a failure and the request is retried. */
-    public <Q, A, R> CompletableFuture<R> askCoordinator(
-            MethodDescriptor<Q, A> method,
-            Q request,
-            Function<A, @Nullable Error> error,
-            Function<A, R> decode,
-            Duration patience) {
-        return atCoordinator(
+    public <Q, A extends Message> CompletableFuture<A> change(MethodDescriptor<Q, A> method, Q request) {
+        Backoff backoff = new Backoff(RANDOM);
+        long deadline = deadline(requestTimeout);
+        return Retry.untilDeadline(
                 method,
-                request,
-                error,
-                decode,
-                patience,
-                CompletableFuture::completedFuture,
-                failure -> !failure.definite() || failure.code().retriable());
+                deadline,
+                () -> metadata.probe(nextNodes()).thenCompose(node -> call(node, method, request, remaining(deadline))),
+                Failure::allowsAnyRetry,
+                backoff::nextNanos,
+                timer);
     }
 
     /**
-     * Like the above, for a request whose parts are refused one by one. A refusal is not definite if an earlier attempt may
-     * have had an effect.
+     * Sends an idempotent request to the partition's leader, with retries until the request timeout.
      *
-     * @param refusals returns the refused parts of a response
+     * @param decode throws {@link CallFailedException} if a part of the response carries an error
      */
-    public <Q, A, K> CompletableFuture<Map<K, Failure>> askCoordinatorForEach(
-            MethodDescriptor<Q, A> method,
-            Q request,
-            Function<A, @Nullable Error> error,
-            Function<A, Map<K, Failure>> refusals) {
+    public <Q, A extends Message, R> CompletableFuture<R> callLeader(
+            PartitionId partition, MethodDescriptor<Q, A> method, Q request, Function<A, R> decode) {
+        LeaderSearch search = searchLeader(partition);
+        long deadline = deadline(requestTimeout);
+        long[] backoffNanos = new long[1];
+        return Retry.untilDeadline(
+                method,
+                deadline,
+                () -> {
+                    Optional<NodeAddress> target = search.target();
+                    if (target.isEmpty()) {
+                        backoffNanos[0] = search.failed(bootstrapServers.get(0), Optional.empty());
+                        metadata.refreshSoon();
+                        return CompletableFuture.failedFuture(new CallFailedException(Failure.of(
+                                ErrorCode.NOT_LEADER, "no replica of partition " + partition + " is known")));
+                    }
+                    NodeAddress node = target.get();
+                    return call(node, method, request, min(attemptTimeout, remaining(deadline)))
+                            .thenApply(decode)
+                            .whenComplete((result, thrown) -> {
+                                if (thrown == null) {
+                                    search.succeeded(node);
+                                } else {
+                                    backoffNanos[0] = search.failed(
+                                            node,
+                                            CallFailedException.failureOf(thrown)
+                                                    .leader());
+                                    metadata.refreshSoon();
+                                }
+                            });
+                },
+                Failure::allowsIdempotentRetry,
+                () -> backoffNanos[0],
+                timer);
+    }
+
+    /** Sends an idempotent request to the group coordinator, with retries until the request timeout. */
+    public <Q, A extends Message> CompletableFuture<A> callCoordinator(MethodDescriptor<Q, A> method, Q request) {
+        return callCoordinator(method, request, Function.identity(), requestTimeout);
+    }
+
+    /**
+     * Sends an idempotent request to the group coordinator, with retries until the timeout.
+     *
+     * @param decode an exception of it counts as a failure of the attempt
+     */
+    public <Q, A extends Message, R> CompletableFuture<R> callCoordinator(
+            MethodDescriptor<Q, A> method, Q request, Function<A, R> decode, Duration timeout) {
+        return retryAtCoordinator(
+                method, request, decode, timeout, CompletableFuture::completedFuture, Failure::allowsIdempotentRetry);
+    }
+
+    /**
+     * Like {@link #callCoordinator}, for a request whose partitions fail separately. Their failures are not definite if
+     * an earlier attempt may have taken effect.
+     *
+     * @param refusals returns the partitions that a response refuses
+     */
+    public <Q, A extends Message> CompletableFuture<Map<PartitionId, Failure>> callCoordinatorPerPartition(
+            MethodDescriptor<Q, A> method, Q request, Function<A, Map<PartitionId, Failure>> refusals) {
         AtomicBoolean inDoubt = new AtomicBoolean();
-        return atCoordinator(
-                        method,
-                        request,
-                        error,
-                        refusals,
-                        requestTimeout,
-                        CompletableFuture::completedFuture,
-                        failure -> {
-                            inDoubt.compareAndSet(false, !failure.definite());
-                            return !failure.definite() || failure.code().retriable();
-                        })
+        Predicate<Failure> mayRetry = failure -> {
+            inDoubt.compareAndSet(false, !failure.definite());
+            return failure.allowsIdempotentRetry();
+        };
+        return retryAtCoordinator(
+                        method, request, refusals, requestTimeout, CompletableFuture::completedFuture, mayRetry)
                 .thenApply(refused -> {
-                    Map<K, Failure> failures = new HashMap<>(refused);
-                    failures.replaceAll((part, failure) -> inDoubt.get() ? failure.unknown() : failure);
+                    Map<PartitionId, Failure> failures = new HashMap<>(refused);
+                    failures.replaceAll((partition, failure) -> inDoubt.get() ? failure.unknown() : failure);
                     return failures;
                 });
     }
 
     /**
-     * One attempt at the last known coordinator. The caller finds out by other requests that the coordinator has moved.
+     * Sends a long poll to the last known coordinator, without retries. An error in the response is ignored: other
+     * requests detect that the coordinator has moved.
      */
-    public <Q, A> CompletableFuture<A> waitAtCoordinator(MethodDescriptor<Q, A> method, Q request, Duration patience) {
-        return ask(coordinator.target(), method, request, patience, Function.identity());
+    public <Q, A> CompletableFuture<A> pollCoordinator(MethodDescriptor<Q, A> method, Q request, Duration timeout) {
+        return connections.to(coordinator.target()).call(method, request, timeout);
     }
 
-    /** Sends a change to the group coordinator, once it has answered. It is not retried if it may have been made. */
-    public <Q, A> CompletableFuture<A> changeAtCoordinator(
-            MethodDescriptor<Q, A> method, Q request, Function<A, @Nullable Error> error) {
-        return atCoordinator(
+    /** Like {@link #change}, at the group coordinator. */
+    public <Q, A extends Message> CompletableFuture<A> changeAtCoordinator(MethodDescriptor<Q, A> method, Q request) {
+        return retryAtCoordinator(
                 method,
                 request,
-                error,
                 Function.identity(),
                 requestTimeout,
-                node -> metadata.answering(List.of(node)),
-                failure -> failure.definite() && failure.code().retriable());
+                node -> metadata.probe(List.of(node)),
+                Failure::allowsAnyRetry);
     }
 
-    /** @param contact completes with the node once the request may be sent to it */
-    private <Q, A, R> CompletableFuture<R> atCoordinator(
+    /** @param probe completes with the node once the request may be sent to it */
+    private <Q, A extends Message, R> CompletableFuture<R> retryAtCoordinator(
             MethodDescriptor<Q, A> method,
             Q request,
-            Function<A, @Nullable Error> error,
             Function<A, R> decode,
-            Duration patience,
-            Function<NodeAddress, CompletableFuture<NodeAddress>> contact,
+            Duration timeout,
+            Function<NodeAddress, CompletableFuture<NodeAddress>> probe,
             Predicate<Failure> mayRetry) {
         Backoff backoff = new Backoff(RANDOM);
-        long deadline = System.nanoTime() + patience.toNanos();
+        long deadline = deadline(timeout);
         // If the coordinator hangs, there must be time left to find its successor.
-        Duration attempt = min(readAttempt(), patience.dividedBy(2));
+        Duration perAttempt = min(attemptTimeout, timeout.dividedBy(2));
         return Retry.untilDeadline(
                 method,
                 deadline,
                 () -> {
                     NodeAddress node = coordinator.target();
-                    return contact.apply(node)
-                            .thenCompose(ready -> ask(ready, method, request, min(attempt, until(deadline)), answer -> {
-                                throwIf(error.apply(answer));
-                                return decode.apply(answer);
-                            }))
-                            .whenComplete((answer, thrown) -> {
+                    return probe.apply(node)
+                            .thenCompose(ready -> call(ready, method, request, min(perAttempt, remaining(deadline))))
+                            .thenApply(decode)
+                            .whenComplete((result, thrown) -> {
                                 if (thrown == null) {
                                     coordinator.succeeded(node);
                                 } else {
@@ -310,107 +338,37 @@ public final class ClusterRouter implements AutoCloseable {
                 timer);
     }
 
-    /** The nodes of the cluster, then the bootstrap servers; never empty. */
+    /** The nodes of the cluster and the bootstrap servers; never empty. */
     List<NodeAddress> nodes() {
         Set<NodeAddress> all = new LinkedHashSet<>(metadata.view().nodes().values());
         all.addAll(bootstrapServers);
         List<NodeAddress> rotated = new ArrayList<>(all);
-        Collections.rotate(rotated, turn.get());
+        Collections.rotate(rotated, rotation.get());
         return rotated;
     }
 
-    @Override
-    public void close() {
-        timer.close();
-        connections.close();
-    }
-
-    /**
-     * Asks the partition's leader, with retries until the request timeout is over. Only for requests that may be repeated.
-     *
-     * @param decode throws {@link CallFailedException} if the answer is a refusal
-     */
-    public <Q, A, R> CompletableFuture<R> askLeader(
-            PartitionId partition, MethodDescriptor<Q, A> method, Q request, Function<A, R> decode) {
-        LeaderSearch search = searchLeader(partition);
-        long deadline = deadline();
-        long[] pause = new long[1];
-        return Retry.untilDeadline(
-                method,
-                deadline,
-                () -> {
-                    Optional<NodeAddress> target = search.target();
-                    if (target.isEmpty()) {
-                        pause[0] = search.failed(bootstrapServers.get(0), Optional.empty());
-                        metadata.refreshSoon();
-                        return CompletableFuture.failedFuture(new CallFailedException(Failure.of(
-                                ErrorCode.NOT_LEADER, "no replica of partition " + partition + " is known")));
-                    }
-                    NodeAddress node = target.get();
-                    Duration patience = min(readAttempt(), until(deadline));
-                    return ask(node, method, request, patience, decode).whenComplete((answer, thrown) -> {
-                        if (thrown == null) {
-                            search.succeeded(node);
-                        } else {
-                            pause[0] = search.failed(
-                                    node, CallFailedException.failureOf(thrown).leader());
-                            metadata.refreshSoon();
-                        }
-                    });
-                },
-                failure -> !failure.definite() || failure.code().retriable(),
-                () -> pause[0],
-                timer);
-    }
-
-    private <Q, A, R> CompletableFuture<R> ask(
-            NodeAddress node, MethodDescriptor<Q, A> method, Q request, Duration patience, Function<A, R> decode) {
-        return connections.to(node).call(method, request, patience).thenApply(decode);
-    }
-
-    private NodeAddress nextNode() {
-        return nextNodes().get(0);
-    }
-
-    /** All nodes, with another one first each time. */
+    /** All nodes, rotated round-robin. */
     private List<NodeAddress> nextNodes() {
         List<NodeAddress> nodes = nodes();
-        turn.incrementAndGet();
+        rotation.incrementAndGet();
         return nodes;
     }
 
-    private long deadline() {
-        return System.nanoTime() + requestTimeout.toNanos();
+    private long deadline(Duration timeout) {
+        return clock().nanoTime() + timeout.toNanos();
     }
 
-    private static Duration until(long deadlineNanos) {
-        return Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime()));
-    }
-
-    private Duration readAttempt() {
-        return min(LONGEST_READ_ATTEMPT, requestTimeout);
+    private Duration remaining(long deadlineNanos) {
+        return Duration.ofNanos(Math.max(1, deadlineNanos - clock().nanoTime()));
     }
 
     private static Duration min(Duration a, Duration b) {
         return a.compareTo(b) < 0 ? a : b;
     }
 
-    static void throwIf(@Nullable Error error) {
-        if (error != null) {
-            throw new CallFailedException(Failure.of(error));
-        }
-    }
-
-    private static ListedOffset only(ListOffsetsResponse answer) {
-        if (answer.getPartitionsCount() != 1) {
-            throw new CallFailedException(Failure.of(
-                    ErrorCode.INTERNAL, "asked for one partition's offset, got " + answer.getPartitionsCount()));
-        }
-        return answer.getPartitions(0);
-    }
-
-    private static ProducerIdentity identity(InitProducerResponse answer) {
-        throwIf(answer.hasError() ? answer.getError() : null);
-        return new ProducerIdentity(answer.getProducerId(), (short) answer.getProducerEpoch());
+    @Override
+    public void close() {
+        timer.close();
+        connections.close();
     }
 }

@@ -16,9 +16,9 @@ import java.util.stream.Stream;
  * <p>Thread-safe.
  */
 final class Connections {
-    private static final Duration LONGEST_CLOSE = Duration.ofSeconds(5);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final int MOST = 64;
+    private static final int MAX_CONNECTIONS = 64;
 
     private final String clientId;
     private final ClusterBinding cluster;
@@ -26,7 +26,7 @@ final class Connections {
     /** Least recently used first. */
     private final Map<NodeAddress, NodeConnection> open = new LinkedHashMap<>(16, 0.75F, true);
 
-    /** Closed for new calls; calls in flight may still be answered. */
+    /** Connections that accept no new calls and finish those in flight. */
     private final Set<NodeConnection> retiring = new HashSet<>();
 
     private boolean closed;
@@ -39,7 +39,7 @@ final class Connections {
     synchronized NodeConnection to(NodeAddress node) {
         NodeConnection connection =
                 open.computeIfAbsent(node, address -> new NodeConnection(address, clientId, cluster));
-        if (open.size() > MOST) {
+        if (open.size() > MAX_CONNECTIONS) {
             retire(open.keySet().iterator().next());
         }
         if (closed) {
@@ -73,7 +73,7 @@ final class Connections {
         all.forEach(NodeConnection::close);
         try {
             for (NodeConnection connection : all) {
-                connection.awaitClosed(LONGEST_CLOSE);
+                connection.awaitClosed(CLOSE_TIMEOUT);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -7,15 +7,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the group coordinator: first the last known one, then the node named by another node, then all nodes in turn.
+ * Finds the group coordinator: first the last known one, then the node named by another node, then all nodes
+ * round-robin.
  *
  * <p>Thread-safe.
  */
 final class CoordinatorSearch {
     private final Supplier<CachedCluster> view;
     private final Supplier<List<NodeAddress>> nodes;
-    private @Nullable NodeAddress believed;
-    private int turn;
+    private @Nullable NodeAddress current;
+    private int rotation;
 
     CoordinatorSearch(Supplier<CachedCluster> view, Supplier<List<NodeAddress>> nodes) {
         this.view = view;
@@ -23,28 +24,28 @@ final class CoordinatorSearch {
     }
 
     synchronized NodeAddress target() {
-        if (believed == null) {
+        if (current == null) {
             // The coordinator runs on the leader of the metadata group.
             NodeAddress leader = view.get().nodes().get(view.get().metadataLeaderId());
             List<NodeAddress> all = nodes.get();
-            believed = leader != null && turn == 0 ? leader : all.get(turn % all.size());
+            current = leader != null && rotation == 0 ? leader : all.get(rotation % all.size());
         }
-        return believed;
+        return current;
     }
 
-    /** A node that is still loading, or refuses the request itself, is the right one. */
+    /** A node that is still loading, or refuses the request for its content, remains the coordinator. */
     synchronized void failed(NodeAddress node, Failure failure) {
-        boolean elsewhere = !failure.definite() || isAboutTheNode(failure.code());
-        if (node.equals(believed) && elsewhere) {
-            believed = failure.leader()
+        boolean moved = !failure.definite() || isRoutingError(failure.code());
+        if (node.equals(current) && moved) {
+            current = failure.leader()
                     .map(LeaderHint::address)
                     .filter(hint -> !hint.equals(node))
                     .orElse(null);
-            turn++;
+            rotation++;
         }
     }
 
-    private static boolean isAboutTheNode(ErrorCode code) {
+    private static boolean isRoutingError(ErrorCode code) {
         return switch (code) {
             case NOT_COORDINATOR, NOT_LEADER, NOT_READY, UNREACHABLE, NOT_SENT, WRONG_CLUSTER -> true;
             default -> false;
@@ -52,7 +53,7 @@ final class CoordinatorSearch {
     }
 
     synchronized void succeeded(NodeAddress node) {
-        believed = node;
-        turn = 0;
+        current = node;
+        rotation = 0;
     }
 }

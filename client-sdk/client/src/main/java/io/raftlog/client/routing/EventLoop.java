@@ -22,11 +22,14 @@ public final class EventLoop {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final PriorityQueue<Timer> timers = new PriorityQueue<>(Comparator.comparingLong(Timer::dueNanos));
     private final Thread thread;
-    private final long origin = System.nanoTime();
+    private final ClientClock clock;
+    private final long origin;
     private volatile boolean idle;
     private volatile boolean stopped;
 
-    public EventLoop(String name) {
+    public EventLoop(String name, ClientClock clock) {
+        this.clock = clock;
+        origin = clock.nanoTime();
         thread = DaemonThreads.create(name, this::run);
         thread.start();
     }
@@ -41,7 +44,11 @@ public final class EventLoop {
 
     /** Runs the task once after the delay. */
     public void schedule(long delayNanos, Runnable task) {
-        timers.add(new Timer(System.nanoTime() - origin + Math.max(0, delayNanos), task));
+        scheduleAt(clock.nanoTime() + Math.max(0, delayNanos), task);
+    }
+
+    void scheduleAt(long deadlineNanos, Runnable task) {
+        timers.add(new Timer(deadlineNanos - origin, task));
     }
 
     public boolean inLoop() {
@@ -57,11 +64,11 @@ public final class EventLoop {
     private void run() {
         while (!stopped) {
             boolean worked = runTasks();
-            long untilTimer = runTimers();
+            runTimers();
             if (!worked && !stopped) {
                 idle = true;
                 if (tasks.isEmpty() && !stopped) {
-                    LockSupport.parkNanos(this, untilTimer);
+                    park();
                 }
                 idle = false;
             }
@@ -79,19 +86,18 @@ public final class EventLoop {
         return true;
     }
 
-    /** Runs due tasks and returns the time until the next one. */
-    private long runTimers() {
-        while (true) {
-            Timer next = timers.peek();
-            if (next == null) {
-                return Long.MAX_VALUE;
-            }
-            long wait = next.dueNanos - (System.nanoTime() - origin);
-            if (wait > 0) {
-                return wait;
-            }
-            timers.poll();
-            runGuarded(next.task);
+    private void runTimers() {
+        while (!timers.isEmpty() && timers.element().dueNanos <= clock.nanoTime() - origin) {
+            runGuarded(timers.remove().task);
+        }
+    }
+
+    private void park() {
+        Timer next = timers.peek();
+        if (next == null) {
+            LockSupport.park(this);
+        } else {
+            clock.parkUntil(origin + next.dueNanos);
         }
     }
 
@@ -99,10 +105,11 @@ public final class EventLoop {
         try {
             task.run();
         } catch (Throwable e) {
-            // A defect in one task, or a library that cannot be loaded, must not leave all other futures open for ever.
+            // A defect in one task, or a library that cannot be loaded, must not leave all other futures incomplete.
             LOG.error("a task of {} failed", thread.getName(), e);
         }
     }
 
+    /** @param dueNanos relative to {@link #origin}, so that timers can be ordered */
     private record Timer(long dueNanos, Runnable task) {}
 }

@@ -19,7 +19,7 @@ import java.util.Optional;
  * <p>Immutable.
  *
  * @param definite whether it is certain that nothing happened
- * @param leader the new leader, if the answer named one
+ * @param leader the new leader, if the response named one
  */
 public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> leader) {
     public static Failure of(ErrorCode code, String message) {
@@ -35,7 +35,17 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
         return refusal.code();
     }
 
-    /** The same failure for an operation that an earlier attempt may have carried out. */
+    /** Whether an idempotent request should be retried: the error is retriable, or the outcome is unknown. */
+    public boolean allowsIdempotentRetry() {
+        return !definite || code().retriable();
+    }
+
+    /** Whether even a request that is not idempotent may be retried: the error is retriable, and nothing happened. */
+    boolean allowsAnyRetry() {
+        return definite && code().retriable();
+    }
+
+    /** The same failure for an operation that an earlier attempt may have applied. */
     public Failure unknown() {
         return definite ? new Failure(refusal, false, leader) : this;
     }
@@ -45,7 +55,7 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
         return refusal.toString();
     }
 
-    /** The failure that a node answered. */
+    /** The failure in a node's response. */
     static Failure of(Error error) {
         ErrorCode code = ErrorCode.ofId(error.getCode()).orElse(ErrorCode.INTERNAL);
         String message = ErrorCode.ofId(error.getCode()).isPresent()
@@ -58,7 +68,7 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
     }
 
     /**
-     * Translates the status that gRPC reports when there was no answer.
+     * Translates the status that gRPC reports when there was no response.
      *
      * @param ended the call that ended with {@code status}
      */
@@ -90,7 +100,7 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
             case DEADLINE_EXCEEDED -> of(ErrorCode.TIMED_OUT, "node at " + node + " did not answer in time");
             case CANCELLED -> of(ErrorCode.CONNECTION_LOST, what);
             case RESOURCE_EXHAUSTED ->
-                isOfTheConnection(status)
+                isConnectionError(status)
                         ? of(ErrorCode.CONNECTION_LOST, what, "the client cancelled too many calls at once")
                         : of(ErrorCode.LIMIT_EXCEEDED, what);
             case FAILED_PRECONDITION -> ClusterBinding.wrongCluster(node, describe(status));
@@ -107,7 +117,7 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
                             leader.getNodeId(),
                             ClientWire.address(leader.getHost(), leader.getPort()),
                             leader.getLeaderEpoch()));
-        } catch (IllegalArgumentException nonsense) {
+        } catch (IllegalArgumentException invalid) {
             return Optional.empty();
         }
     }
@@ -125,7 +135,7 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
      * A node closes the connection of a client that cancels too many calls. This also ends all other calls on it, with
      * the same code as a call that is too large; only the text differs.
      */
-    private static boolean isOfTheConnection(Status status) {
+    private static boolean isConnectionError(Status status) {
         return status.getDescription() != null && status.getDescription().contains("HTTP/2 error code: ");
     }
 

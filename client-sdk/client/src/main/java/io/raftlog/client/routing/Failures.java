@@ -37,7 +37,7 @@ public final class Failures {
         return result;
     }
 
-    /** Waits for a read. An unanswered read counts as refused, because it had no effect. */
+    /** Waits for a read. A read without a response counts as refused, because it has no effect. */
     public static <T> T await(CompletableFuture<T> read) {
         try {
             return read.join();

@@ -11,75 +11,75 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * A read that any node can answer. The next node is asked when one fails, and also when one is slow, so that a hanging
- * node does not delay the answer.
+ * A hedged read that any node can serve. The request also goes to the next node when one fails or is slow, so that a
+ * hanging node does not delay the result.
  *
  * <p>Thread-safe.
  */
 final class HedgedCall<A> {
-    private static final Duration PATIENCE = Duration.ofMillis(250);
+    private static final Duration HEDGE_DELAY = Duration.ofMillis(250);
 
     private final Iterator<NodeAddress> nodes;
-    private final Function<NodeAddress, CompletableFuture<A>> question;
+    private final Function<NodeAddress, CompletableFuture<A>> call;
     private final ClientTimer timer;
     private final CompletableFuture<A> result = new CompletableFuture<>();
     private final List<Failure> failures = new ArrayList<>();
-    private int underWay;
+    private int inFlight;
 
     private HedgedCall(
-            Iterator<NodeAddress> nodes, Function<NodeAddress, CompletableFuture<A>> question, ClientTimer timer) {
+            Iterator<NodeAddress> nodes, Function<NodeAddress, CompletableFuture<A>> call, ClientTimer timer) {
         this.nodes = nodes;
-        this.question = question;
+        this.call = call;
         this.timer = timer;
     }
 
     /**
-     * The first answer. If there is none, fails with {@code UNREACHABLE} or {@code WRONG_CLUSTER} and the failures of
+     * The first response. If there is none, fails with {@code UNREACHABLE} or {@code WRONG_CLUSTER} and the failures of
      * all nodes.
      */
-    static <A> CompletableFuture<A> firstAnswer(
-            List<NodeAddress> nodes, Function<NodeAddress, CompletableFuture<A>> question, ClientTimer timer) {
-        HedgedCall<A> race = new HedgedCall<>(nodes.iterator(), question, timer);
-        race.askNext();
+    static <A> CompletableFuture<A> firstResponse(
+            List<NodeAddress> nodes, Function<NodeAddress, CompletableFuture<A>> call, ClientTimer timer) {
+        HedgedCall<A> race = new HedgedCall<>(nodes.iterator(), call, timer);
+        race.callNext();
         return race.result;
     }
 
-    private void askNext() {
+    private void callNext() {
         NodeAddress node;
         synchronized (this) {
             if (result.isDone()) {
                 return;
             }
             if (!nodes.hasNext()) {
-                if (underWay == 0) {
-                    result.completeExceptionally(new CallFailedException(noAnswer()));
+                if (inFlight == 0) {
+                    result.completeExceptionally(new CallFailedException(noResponse()));
                 }
                 return;
             }
             node = nodes.next();
-            underWay++;
+            inFlight++;
         }
-        question.apply(node).whenComplete((answer, thrown) -> {
+        call.apply(node).whenComplete((response, thrown) -> {
             if (thrown == null) {
-                result.complete(answer);
+                result.complete(response);
             } else {
                 failed(CallFailedException.failureOf(thrown));
             }
         });
         if (!result.isDone()) {
-            timer.later(PATIENCE, this::askNext);
+            timer.later(HEDGE_DELAY, this::callNext);
         }
     }
 
     private void failed(Failure failure) {
         synchronized (this) {
             failures.add(failure);
-            underWay--;
+            inFlight--;
         }
-        askNext();
+        callNext();
     }
 
-    private Failure noAnswer() {
+    private Failure noResponse() {
         Optional<Failure> wrongCluster = failures.stream()
                 .filter(failure -> failure.code() == ErrorCode.WRONG_CLUSTER)
                 .findFirst();

@@ -11,13 +11,13 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the leader of one partition for one user. Follows the newest hint; if that node fails, tries the other replicas
- * in turn, because each of them knows the new leader once it is elected.
+ * Finds the leader of one partition. Follows the newest hint; if that node fails, tries the other replicas round-robin,
+ * because each of them knows the new leader once it is elected.
  *
- * <p>Confined to its user.
+ * <p>Confined to one sender, fetcher or call.
  */
 public final class LeaderSearch {
-    private static final int ASK_OTHERS_FIRST = 12;
+    private static final int FAILED_LEADER_SKIPS = 12;
 
     private final PartitionId partition;
     private final LeaderTable leaders;
@@ -25,12 +25,12 @@ public final class LeaderSearch {
     private final Backoff searching;
     private final Backoff busy;
 
-    /** The leader that failed. Only a hint with a higher term is followed without asking other replicas. */
+    /** The leader that failed. Only a hint with a higher term is followed without trying other replicas. */
     private @Nullable LeaderHint distrusted;
 
     private @Nullable NodeAddress next;
     private @Nullable NodeAddress lastFailed;
-    private int turn;
+    private int rotation;
     private int failedSinceDistrusted;
 
     LeaderSearch(PartitionId partition, LeaderTable leaders, Supplier<CachedCluster> view, RandomGenerator random) {
@@ -41,7 +41,7 @@ public final class LeaderSearch {
         this.busy = new Backoff(random);
     }
 
-    /** The node to ask next; empty if no replica is known. */
+    /** The node to try next; empty if no replica is known. */
     public Optional<NodeAddress> target() {
         Optional<NodeAddress> trusted = trustedLeader();
         if (trusted.isPresent()) {
@@ -51,25 +51,27 @@ public final class LeaderSearch {
             return Optional.of(next);
         }
         List<NodeAddress> replicas = view.get().replicas(partition);
-        next = inTurn(replicas, replica -> !replica.equals(lastFailed) && !isLeftAlone(replica))
-                .or(() -> inTurn(replicas, replica -> !replica.equals(lastFailed) || replicas.size() == 1))
+        next = roundRobin(replicas, replica -> !replica.equals(lastFailed) && !isSkipped(replica))
+                .or(() -> roundRobin(replicas, replica -> !replica.equals(lastFailed) || replicas.size() == 1))
                 .orElse(null);
         return Optional.ofNullable(next);
     }
 
-    private Optional<NodeAddress> inTurn(List<NodeAddress> replicas, Predicate<NodeAddress> condition) {
+    private Optional<NodeAddress> roundRobin(List<NodeAddress> replicas, Predicate<NodeAddress> condition) {
         return IntStream.range(0, replicas.size())
-                .mapToObj(i -> replicas.get(Math.floorMod(turn + i, replicas.size())))
+                .mapToObj(i -> replicas.get(Math.floorMod(rotation + i, replicas.size())))
                 .filter(condition)
                 .findFirst();
     }
 
     /**
-     * The other replicas learn first who the new leader is. If they do not for long, the failed node may have
-     * recovered.
+     * The failed leader is skipped at first, because the other replicas learn of its successor earlier. If no successor
+     * appears, it may have recovered.
      */
-    private boolean isLeftAlone(NodeAddress replica) {
-        return distrusted != null && distrusted.address().equals(replica) && failedSinceDistrusted < ASK_OTHERS_FIRST;
+    private boolean isSkipped(NodeAddress replica) {
+        return distrusted != null
+                && distrusted.address().equals(replica)
+                && failedSinceDistrusted < FAILED_LEADER_SKIPS;
     }
 
     /** A leader that is newer than the one at {@code current}, if one has been named since. */
@@ -79,17 +81,17 @@ public final class LeaderSearch {
 
     /** The node failed. Returns the delay in nanoseconds before {@link #target} is tried. */
     public long failed(NodeAddress node, Optional<LeaderHint> hint) {
-        boolean news = hint.isPresent() && leaders.adopt(partition, hint.get());
+        boolean newer = hint.isPresent() && leaders.adopt(partition, hint.get());
         lastFailed = node;
         next = null;
-        turn++;
+        rotation++;
         Optional<LeaderHint> known = leaders.leader(partition);
         failedSinceDistrusted++;
         if (known.isPresent() && known.get().address().equals(node)) {
             failedSinceDistrusted = known.get().equals(distrusted) ? failedSinceDistrusted : 0;
             distrusted = known.get();
         }
-        if (news && trustedLeader().isPresent()) {
+        if (newer && trustedLeader().isPresent()) {
             return 0;
         }
         if (trustedLeader().isEmpty()) {
@@ -105,7 +107,7 @@ public final class LeaderSearch {
         return busy.nextNanos();
     }
 
-    /** The node has answered as leader. */
+    /** The node has served a request as the leader. */
     public void succeeded(NodeAddress node) {
         searching.reset();
         busy.reset();

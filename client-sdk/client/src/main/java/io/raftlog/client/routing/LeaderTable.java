@@ -8,8 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The newest known leader of each partition. Epochs never go back, so late answers of nodes that are behind are
- * ignored.
+ * The newest known leader of each partition. Epochs never go back, so stale hints are ignored.
  *
  * <p>Thread-safe.
  */

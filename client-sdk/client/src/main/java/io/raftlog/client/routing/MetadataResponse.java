@@ -7,7 +7,7 @@ import io.raftlog.protocol.v1.TopicInfo;
 import java.util.Optional;
 
 /**
- * One node's answer about the cluster metadata.
+ * One node's response about the cluster metadata.
  *
  * <p>Immutable.
  *
@@ -15,13 +15,13 @@ import java.util.Optional;
  * @param refusal why it has no information about the requested topic
  */
 record MetadataResponse(CachedCluster view, boolean fromMetadataLeader, Optional<Failure> refusal) {
-    /** @throws CallFailedException if the answer is invalid; the node is then treated like one that does not answer */
-    static MetadataResponse of(NodeAddress node, GetMetadataResponse answer) {
+    /** @throws CallFailedException if the response is invalid; the node is then treated as unreachable */
+    static MetadataResponse of(NodeAddress node, GetMetadataResponse response) {
         try {
             return new MetadataResponse(
-                    ClientWire.decode(answer),
-                    answer.getNodeId() == answer.getMetadataLeaderId(),
-                    answer.getTopicsList().stream()
+                    ClientWire.decode(response),
+                    response.getNodeId() == response.getMetadataLeaderId(),
+                    response.getTopicsList().stream()
                             .filter(TopicInfo::hasError)
                             .map(topic -> Failure.of(topic.getError()))
                             .findFirst());

@@ -23,17 +23,17 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 final class NodeConnection {
-    private static final int MAX_ANSWER_BYTES = 128 << 20;
+    private static final int MAX_RESPONSE_BYTES = 128 << 20;
     private static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
 
     /**
-     * A machine without power neither accepts nor refuses. Also the limit for each address of a name that has several.
-     * Enough for one lost packet, which is sent again after a second.
+     * Needed because a machine without power neither accepts nor refuses a connection. Applies to each address of a
+     * name, and allows for one retransmission after a second.
      */
     private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(1_500);
 
-    private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
-    private static final Duration KEEP_ALIVE_ANSWER = Duration.ofSeconds(5);
+    private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(5);
 
     private final NodeAddress address;
     private final ManagedChannel channel;
@@ -48,10 +48,10 @@ final class NodeConnection {
                 .disableRetry()
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) CONNECT_TIMEOUT.toMillis())
                 // Without keep-alives, a broken network path would not be noticed.
-                .keepAliveTime(KEEP_ALIVE.toNanos(), TimeUnit.NANOSECONDS)
-                .keepAliveTimeout(KEEP_ALIVE_ANSWER.toNanos(), TimeUnit.NANOSECONDS)
+                .keepAliveTime(KEEP_ALIVE_INTERVAL.toNanos(), TimeUnit.NANOSECONDS)
+                .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
                 .initialFlowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
-                .maxInboundMessageSize(MAX_ANSWER_BYTES)
+                .maxInboundMessageSize(MAX_RESPONSE_BYTES)
                 .build();
         NameLookupLog.silence(this);
     }
@@ -61,16 +61,16 @@ final class NodeConnection {
     }
 
     /** Fails with {@link CallFailedException}. Cancelling the future cancels the call. */
-    <Q, A> CompletableFuture<A> call(MethodDescriptor<Q, A> method, Q request, Duration deadline) {
+    <Q, A> CompletableFuture<A> call(MethodDescriptor<Q, A> method, Q request, Duration timeout) {
         connectNow();
-        ClientCall<Q, A> call = channel.newCall(
-                method, CallOptions.DEFAULT.withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS));
+        ClientCall<Q, A> call =
+                channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS));
         CompletableFuture<A> result = new CompletableFuture<>();
-        call.start(new SingleAnswer<>(call, result), new Metadata());
+        call.start(new UnaryListener<>(call, result), new Metadata());
         call.request(2);
         call.sendMessage(request);
         call.halfClose();
-        result.whenComplete((answer, thrown) -> {
+        result.whenComplete((response, thrown) -> {
             if (result.isCancelled()) {
                 call.cancel("no longer needed", null);
             }
@@ -113,24 +113,24 @@ final class NodeConnection {
         }
     }
 
-    private final class SingleAnswer<A> extends ClientCall.Listener<A> {
+    private final class UnaryListener<A> extends ClientCall.Listener<A> {
         private final ClientCall<?, A> call;
         private final CompletableFuture<A> result;
-        private @Nullable A answer;
+        private @Nullable A response;
 
-        SingleAnswer(ClientCall<?, A> call, CompletableFuture<A> result) {
+        UnaryListener(ClientCall<?, A> call, CompletableFuture<A> result) {
             this.call = call;
             this.result = result;
         }
 
         @Override
         public void onMessage(A message) {
-            answer = message;
+            response = message;
         }
 
         @Override
         public void onClose(Status status, @Nullable Metadata trailers) {
-            A message = answer;
+            A message = response;
             if (status.isOk() && message != null) {
                 result.complete(message);
             } else {

@@ -12,17 +12,9 @@ public sealed interface OffsetQuery {
     /** The end, after every record that was acknowledged before the query. */
     record Latest() implements OffsetQuery {}
 
-    /** The end, also behind open transactions, whose records cannot be read yet. */
+    /** The high watermark. Unlike {@link Latest}, it includes the records of open transactions. */
     record HighWatermark() implements OffsetQuery {}
 
     /** The first record with this timestamp, in milliseconds since 1970, or a later one. */
     record AtTime(long timestampMs) implements OffsetQuery {}
-
-    /**
-     * The answer.
-     *
-     * @param offset −1 if there is no such record
-     * @param timestamp of the record; −1 if there is none, or the query was not by time
-     */
-    record Answer(long offset, long timestamp) {}
 }

@@ -19,18 +19,18 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one sending thread.
  */
 public final class ProduceStream {
-    private static final int ANSWERS_REQUESTED = 64;
+    private static final int RESPONSE_WINDOW = 64;
 
     private final ClientCall<ProduceRequest, ProduceResponse> call;
 
     ProduceStream(NodeAddress node, ClientCall<ProduceRequest, ProduceResponse> call, ProduceListener listener) {
         this.call = call;
-        call.start(new Answers(node, listener), new Metadata());
-        call.request(ANSWERS_REQUESTED);
+        call.start(new ResponseListener(node, listener), new Metadata());
+        call.request(RESPONSE_WINDOW);
     }
 
     /**
-     * Sends batches of one partition in one request, in this order. Each is answered separately.
+     * Sends batches of one partition in one request, in this order. Each gets its own response.
      *
      * @param correlationId of the first batch; the following ones count up
      * @param batches 1 to 64, or the node ends the stream; their bytes must not change any more
@@ -47,22 +47,22 @@ public final class ProduceStream {
         call.halfClose();
     }
 
-    private final class Answers extends ClientCall.Listener<ProduceResponse> {
+    private final class ResponseListener extends ClientCall.Listener<ProduceResponse> {
         private final NodeAddress node;
         private final ProduceListener listener;
 
-        Answers(NodeAddress node, ProduceListener listener) {
+        ResponseListener(NodeAddress node, ProduceListener listener) {
             this.node = node;
             this.listener = listener;
         }
 
         @Override
-        public void onMessage(ProduceResponse answer) {
+        public void onMessage(ProduceResponse response) {
             call.request(1);
-            if (answer.hasError()) {
-                listener.refused(answer.getCorrelationId(), Failure.of(answer.getError()));
+            if (response.hasError()) {
+                listener.refused(response.getCorrelationId(), Failure.of(response.getError()));
             } else {
-                listener.appended(answer.getCorrelationId(), answer.getBaseOffset(), answer.getDuplicate());
+                listener.appended(response.getCorrelationId(), response.getBaseOffset(), response.getDuplicate());
             }
         }
 

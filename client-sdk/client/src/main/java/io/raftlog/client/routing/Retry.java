@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Repeats a call until it succeeds, fails permanently, or reaches its deadline. It also ends if the timer is closed.
  *
- * <p>The failure describes all attempts. If one of them may have had an effect, the outcome is unknown, even if a later one
- * was refused.
+ * <p>The failure describes all attempts. If one of them may have had an effect, the outcome is unknown, even if a later
+ * one was refused.
  *
  * <p>Thread-safe: attempts follow one another.
  */
@@ -21,7 +21,7 @@ final class Retry<A> {
     private final MethodDescriptor<?, ?> method;
     private final Supplier<CompletableFuture<A>> attempt;
     private final Predicate<Failure> mayRetry;
-    private final LongSupplier pauseNanos;
+    private final LongSupplier backoffNanos;
     private final long deadlineNanos;
     private final ClientTimer timer;
     private final CompletableFuture<A> result = new CompletableFuture<>();
@@ -30,30 +30,30 @@ final class Retry<A> {
             MethodDescriptor<?, ?> method,
             Supplier<CompletableFuture<A>> attempt,
             Predicate<Failure> mayRetry,
-            LongSupplier pauseNanos,
+            LongSupplier backoffNanos,
             long deadlineNanos,
             ClientTimer timer) {
         this.method = method;
         this.attempt = attempt;
         this.mayRetry = mayRetry;
-        this.pauseNanos = pauseNanos;
+        this.backoffNanos = backoffNanos;
         this.deadlineNanos = deadlineNanos;
         this.timer = timer;
     }
 
     /**
      * @param method the method that each attempt calls
-     * @param deadlineNanos in {@link System#nanoTime}; no attempt starts after it
-     * @param pauseNanos the delay before each further attempt
+     * @param deadlineNanos by the timer's clock; no attempt starts after it
+     * @param backoffNanos the delay before each further attempt
      */
     static <A> CompletableFuture<A> untilDeadline(
             MethodDescriptor<?, ?> method,
             long deadlineNanos,
             Supplier<CompletableFuture<A>> attempt,
             Predicate<Failure> mayRetry,
-            LongSupplier pauseNanos,
+            LongSupplier backoffNanos,
             ClientTimer timer) {
-        Retry<A> retry = new Retry<>(method, attempt, mayRetry, pauseNanos, deadlineNanos, timer);
+        Retry<A> retry = new Retry<>(method, attempt, mayRetry, backoffNanos, deadlineNanos, timer);
         retry.tryOnce(null);
         return retry.result;
     }
@@ -67,12 +67,12 @@ final class Retry<A> {
             }
             Failure last = CallFailedException.failureOf(thrown);
             Failure combined = earlier == null ? last : combine(earlier, last);
-            long pause = mayRetry.test(last) ? pauseNanos.getAsLong() : Long.MAX_VALUE;
+            long backoff = mayRetry.test(last) ? backoffNanos.getAsLong() : Long.MAX_VALUE;
             Runnable fail = () -> result.completeExceptionally(new CallFailedException(combined));
-            if (pause >= deadlineNanos - System.nanoTime()) {
+            if (backoff >= deadlineNanos - timer.clock().nanoTime()) {
                 fail.run();
             } else {
-                timer.later(Duration.ofNanos(pause), () -> tryOnce(combined), fail);
+                timer.later(Duration.ofNanos(backoff), () -> tryOnce(combined), fail);
             }
         });
     }

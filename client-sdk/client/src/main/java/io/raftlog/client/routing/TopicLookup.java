@@ -9,84 +9,87 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One look-up of a topic, at all nodes at the same time.
+ * One lookup of a topic, at all nodes in parallel.
  *
  * <p>Thread-safe.
  */
 final class TopicLookup {
     private final ClusterMetadata metadata;
     private final String name;
-    private final @Nullable UUID doubted;
+    private final @Nullable UUID suspectedId;
     private final CompletableFuture<CachedTopic> result = new CompletableFuture<>();
     private int outstanding;
     private @Nullable CachedCluster found;
     private @Nullable Failure refusal;
     private @Nullable Failure failure;
 
-    TopicLookup(ClusterMetadata metadata, String name, @Nullable UUID doubted) {
+    TopicLookup(ClusterMetadata metadata, String name, @Nullable UUID suspectedId) {
         this.metadata = metadata;
         this.name = name;
-        this.doubted = doubted;
+        this.suspectedId = suspectedId;
     }
 
-    CompletableFuture<CachedTopic> begin(List<NodeAddress> asked) {
-        outstanding = asked.size();
-        for (NodeAddress node : asked) {
-            metadata.ask(node, Set.of(name)).whenComplete((answer, thrown) -> {
+    CompletableFuture<CachedTopic> start(List<NodeAddress> nodes) {
+        outstanding = nodes.size();
+        for (NodeAddress node : nodes) {
+            metadata.request(node, Set.of(name)).whenComplete((response, thrown) -> {
                 if (thrown == null) {
-                    answered(answer);
+                    onResponse(response);
                 } else {
-                    unanswered(CallFailedException.failureOf(thrown));
+                    onFailure(CallFailedException.failureOf(thrown));
                 }
-                last();
+                countDown();
             });
         }
         return result;
     }
 
-    private void answered(MetadataResponse answer) {
-        CachedCluster heard = answer.view();
-        boolean fromMetadataLeader = answer.fromMetadataLeader();
+    private void onResponse(MetadataResponse response) {
+        CachedCluster received = response.view();
+        boolean fromMetadataLeader = response.fromMetadataLeader();
         synchronized (this) {
-            if (heard.topic(name).isPresent()) {
-                found = found == null || fromMetadataLeader ? heard : found;
+            if (received.topic(name).isPresent()) {
+                found = found == null || fromMetadataLeader ? received : found;
             } else {
-                refusal = answer.refusal()
+                refusal = response.refusal()
                         .orElseGet(() -> Failure.of(ErrorCode.UNKNOWN_TOPIC, "topic \"" + name + "\" does not exist"));
                 found = fromMetadataLeader ? null : found;
             }
         }
-        // If the cached answer is in doubt, only the metadata leader's answer counts, because it is never behind.
-        if (fromMetadataLeader ? doubted != null || heard.topic(name).isPresent() : doubted == null && found != null) {
-            conclude();
+        // If the cached topic may be deleted, only the metadata leader can end the lookup early, because it is never
+        // stale.
+        if (fromMetadataLeader
+                ? suspectedId != null || received.topic(name).isPresent()
+                : suspectedId == null && found != null) {
+            complete();
         }
     }
 
-    private synchronized void unanswered(Failure why) {
+    private synchronized void onFailure(Failure why) {
         failure = why;
     }
 
-    private void last() {
+    private void countDown() {
         synchronized (this) {
             if (--outstanding > 0) {
                 return;
             }
         }
-        conclude();
+        complete();
     }
 
-    private void conclude() {
-        CachedCluster heard;
+    private void complete() {
+        CachedCluster received;
         Failure unknown;
         Failure why;
         synchronized (this) {
-            heard = found;
+            received = found;
             unknown = refusal;
             why = unknown != null ? unknown : failure;
         }
-        if (heard != null) {
-            metadata.adopt(heard);
-            result.complete(heard.topic(name).orElseThrow());
+        if (received != null) {
+            metadata.adopt(received);
+            result.complete(received.topic(name).orElseThrow());
         } else if (why != null) {
             if (unknown != null) {
                 metadata.deleted(name);

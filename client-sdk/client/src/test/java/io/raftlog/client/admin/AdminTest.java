@@ -18,6 +18,7 @@ import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.GetMetadataResponse;
 import io.raftlog.protocol.v1.NodeInfo;
+import io.raftlog.tier.Slow;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -37,7 +38,7 @@ class AdminTest {
 
     @BeforeEach
     void connect() {
-        client = RaftlogClient.connect(cluster.config().withRequestTimeout(Duration.ofSeconds(2)));
+        client = cluster.connect();
     }
 
     @AfterEach
@@ -63,16 +64,16 @@ class AdminTest {
     }
 
     @Test
-    void whoAsksAClosedClientIsAnswered() throws Exception {
+    void callsOnAClosedClientFail() throws Exception {
         Admin admin = client.admin();
         client.close();
 
-        for (CompletableFuture<?> question : List.of(
+        for (CompletableFuture<?> future : List.of(
                 admin.listTopics(),
                 admin.describeCluster(),
                 admin.createTopic(NewTopic.of("orders")),
                 admin.listGroups())) {
-            assertThatThrownBy(() -> question.get(10, TimeUnit.SECONDS)).hasCauseInstanceOf(RaftlogException.class);
+            assertThatThrownBy(() -> future.get(10, TimeUnit.SECONDS)).hasCauseInstanceOf(RaftlogException.class);
         }
     }
 
@@ -98,7 +99,7 @@ class AdminTest {
     }
 
     @Test
-    void aTopicIsDescribedWithWhatItsLeadersSay() {
+    void aTopicDescriptionHasTheStatusOfItsLeaders() {
         cluster.createTopic("orders", 3);
         try (Producer<String, String> producer =
                 client.producer(Serdes.string(), Serdes.string()).build()) {
@@ -137,9 +138,9 @@ class AdminTest {
                 .setHost("127.0.0.1")
                 .setPort(9504)
                 .build();
-        cluster.onAnswer(answer -> answer instanceof GetMetadataResponse metadata
+        cluster.onResponse(response -> response instanceof GetMetadataResponse metadata
                 ? metadata.toBuilder().addAwaitedNodes(fourth).build()
-                : answer);
+                : response);
 
         ClusterDescription description = client.admin().describeCluster().join();
 
@@ -147,6 +148,7 @@ class AdminTest {
         assertThat(description.nodes().get(3).unreachable()).contains("has not joined");
     }
 
+    @Slow("waits for the deadline of a gRPC call")
     @Test
     void aNodeThatHangsDoesNotHoldUpTheOthersForLong() {
         cluster.node(3).pause();
@@ -158,11 +160,13 @@ class AdminTest {
     }
 
     @Test
-    void aChangeWhoseAnswerNeverCameIsUnknown() {
-        // A change is sent to a node that has just answered.
-        cluster.onAnswer(answer -> {
+    void aChangeWithoutAResponseHasAnUnknownOutcome() {
+        cluster.clock().freeze();
+        // The nodes hang after the probe that precedes the change. One second of the request timeout is left then.
+        cluster.onResponse(response -> {
+            cluster.clock().advance(cluster.config().requestTimeout().minusSeconds(1));
             IntStream.rangeClosed(1, 3).forEach(id -> cluster.node(id).pause());
-            return answer;
+            return response;
         });
 
         assertThatThrownBy(() -> client.admin().deleteTopic("orders").join())
@@ -178,7 +182,8 @@ class AdminTest {
         for (int dead : List.of(1, 3)) {
             NodeAddress address = cluster.node(dead).address();
             cluster.node(dead).kill();
-            // What is sent while a connection breaks may have arrived, and is not sent again: so let it break before.
+            // A change that is sent while its connection breaks is not retried, so the client must notice the break
+            // first.
             assertThatThrownBy(() -> client.admin().nodeStatus(address).join())
                     .cause()
                     .isInstanceOf(RaftlogException.class);
@@ -191,7 +196,7 @@ class AdminTest {
     }
 
     @Test
-    void aNodeIsAskedByItsNumberOrItsAddress() {
+    void nodeStatusIsRequestedByIdOrByAddress() {
         NodeAddress address = cluster.node(2).address();
 
         assertThat(client.admin().nodeStatus(2).join().nodeId()).isEqualTo(2);
@@ -203,7 +208,7 @@ class AdminTest {
     }
 
     @Test
-    void connectingSaysWhatWasTriedIfNoNodeAnswers() {
+    void aFailedConnectNamesAllAddresses() {
         List<NodeAddress> tried = cluster.config().bootstrapServers();
         for (int id = 1; id <= 3; id++) {
             cluster.node(id).kill();
@@ -227,7 +232,7 @@ class AdminTest {
     }
 
     @Test
-    void nonsenseConfigurationIsRefusedByName() {
+    void invalidConfigurationIsRejectedByName() {
         assertThatThrownBy(() -> RaftlogClient.connect("")).hasMessageContaining("no bootstrap servers");
         assertThatThrownBy(() -> RaftlogClient.connect("localhost")).hasMessageContaining("\"localhost\"");
         assertThatThrownBy(() -> ClientConfig.of("a:1").withRequestTimeout(Duration.ZERO))

@@ -2,6 +2,11 @@ package io.raftlog.client.fake;
 
 import com.google.protobuf.Message;
 import io.raftlog.client.ClientConfig;
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.group.CoordinatorClient;
+import io.raftlog.client.group.RoutedCoordinatorClient;
+import io.raftlog.client.internal.RoutedClient;
+import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
@@ -45,10 +50,11 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /** Nodes that share their topics by being in one process. */
 public final class FakeCluster implements AutoCloseable {
-    /** What becomes of one request to append; the default is to append and answer. */
+    /** Handles one batch of a produce request. The default appends and acknowledges it. */
     public interface ProduceFault {
         CompletableFuture<ProduceResponse> apply(FakeNode node, FakePartition partition, ByteBuffer batch);
     }
@@ -59,10 +65,12 @@ public final class FakeCluster implements AutoCloseable {
     private volatile ProduceFault fault = FakeCluster::append;
     private volatile boolean hintsGiven = true;
     private volatile String id = "fake";
-    private volatile UnaryOperator<Message> answers = UnaryOperator.identity();
+    private volatile UnaryOperator<Message> responses = UnaryOperator.identity();
     private final AtomicLong fetches = new AtomicLong();
-    private final Map<Integer, GetMetadataResponse> standingStill = new TreeMap<>();
+    private final Map<Integer, GetMetadataResponse> frozenMetadata = new TreeMap<>();
     private long version = 1;
+    private final MockClock clock = new MockClock();
+    private final AtomicLong foreignStreams = new AtomicLong();
     private final FakeGroups groups = new FakeGroups();
 
     public FakeCluster(int nodeCount) {
@@ -78,6 +86,36 @@ public final class FakeCluster implements AutoCloseable {
     public ClientConfig config() {
         return ClientConfig.of(nodes.values().stream().map(FakeNode::address).toList())
                 .withRequestTimeout(Duration.ofSeconds(10));
+    }
+
+    /** The clock of the clients that {@link #connect} returns. */
+    public MockClock clock() {
+        return clock;
+    }
+
+    public RaftlogClient connect() {
+        return connect(config());
+    }
+
+    public RaftlogClient connect(ClientConfig config) {
+        return RoutedClient.connect(config, clock, RoutedCoordinatorClient::new);
+    }
+
+    /** A client whose group members call this coordinator directly. */
+    public RaftlogClient connect(CoordinatorClient coordinator) {
+        return RoutedClient.connect(config(), clock, router -> coordinator);
+    }
+
+    /** A router that is bootstrapped with these nodes. */
+    public ClusterRouter router(Integer... nodeIds) {
+        List<NodeAddress> addresses =
+                Stream.of(nodeIds).map(each -> node(each).address()).toList();
+        return ClusterRouter.connect(addresses, "test", config().requestTimeout(), null, clock);
+    }
+
+    /** Counts the produce streams that were refused because they were meant for another cluster. */
+    public AtomicLong foreignStreams() {
+        return foreignStreams;
     }
 
     /** From now on these nodes are another cluster, with the same topics. */
@@ -100,9 +138,9 @@ public final class FakeCluster implements AutoCloseable {
         return created;
     }
 
-    /** Whatever happens from now on, the node's copy of the metadata does not show it. */
-    public synchronized void standStill(int node) {
-        standingStill.put(node, metadata(node(node), GetMetadataRequest.getDefaultInstance()));
+    /** The node keeps serving its current copy of the metadata. */
+    public synchronized void freezeMetadata(int node) {
+        frozenMetadata.put(node, metadata(node(node), GetMetadataRequest.getDefaultInstance()));
     }
 
     public synchronized void addPartition(String topic) {
@@ -138,17 +176,17 @@ public final class FakeCluster implements AutoCloseable {
         fault = newFault;
     }
 
-    /** What is sent in the place of each answer; of any node, to any call. */
-    public void onAnswer(UnaryOperator<Message> newAnswers) {
-        answers = newAnswers;
+    /** Transforms every response of every node. */
+    public void onResponse(UnaryOperator<Message> newResponses) {
+        responses = newResponses;
     }
 
     public FakeGroups groups() {
         return groups;
     }
 
-    Message answer(Message answer) {
-        return answers.apply(answer);
+    Message transform(Message response) {
+        return responses.apply(response);
     }
 
     public void giveHints(boolean given) {
@@ -212,15 +250,15 @@ public final class FakeCluster implements AutoCloseable {
         long deadline =
                 System.nanoTime() + Duration.ofMillis(request.getMaxWaitMs()).toNanos();
         while (true) {
-            FetchResponse.Builder answer = FetchResponse.newBuilder();
+            FetchResponse.Builder response = FetchResponse.newBuilder();
             boolean any = false;
-            for (FetchPartition asked : request.getPartitionsList()) {
-                FetchedPartition part = fetch(node, asked);
+            for (FetchPartition requested : request.getPartitionsList()) {
+                FetchedPartition part = fetch(node, requested);
                 any |= part.hasError() || !part.getBatches().isEmpty();
-                answer.addPartitions(part);
+                response.addPartitions(part);
             }
             if (any || System.nanoTime() >= deadline) {
-                return answer.build();
+                return response.build();
             }
             find(request.getPartitions(0).getPartition()).ifPresent(FakeCluster::awaitChange);
         }
@@ -236,69 +274,72 @@ public final class FakeCluster implements AutoCloseable {
         }
     }
 
-    private FetchedPartition fetch(FakeNode node, FetchPartition asked) {
-        FetchedPartition.Builder answer = FetchedPartition.newBuilder().setPartition(asked.getPartition());
-        Optional<FakePartition> found = find(asked.getPartition());
+    private FetchedPartition fetch(FakeNode node, FetchPartition requested) {
+        FetchedPartition.Builder response = FetchedPartition.newBuilder().setPartition(requested.getPartition());
+        Optional<FakePartition> found = find(requested.getPartition());
         Optional<Error> error = refusal(node, found);
         if (error.isPresent()) {
-            return answer.setError(error.get()).build();
+            return response.setError(error.get()).build();
         }
         FakePartition partition = found.orElseThrow();
-        answer.setHighWatermark(partition.endOffset()).setLogStartOffset(partition.logStartOffset());
-        if (asked.getOffset() < partition.logStartOffset() || asked.getOffset() > partition.endOffset()) {
-            return answer.setError(FakePartition.error(ErrorCode.OFFSET_OUT_OF_RANGE, "offset " + asked.getOffset()))
+        partition.recordFetch(requested.getOffset());
+        response.setHighWatermark(partition.endOffset()).setLogStartOffset(partition.logStartOffset());
+        if (requested.getOffset() < partition.logStartOffset() || requested.getOffset() > partition.endOffset()) {
+            return response.setError(
+                            FakePartition.error(ErrorCode.OFFSET_OUT_OF_RANGE, "offset " + requested.getOffset()))
                     .build();
         }
-        return answer.setBatches(partition.read(asked.getOffset(), asked.getMaxBytes()))
+        return response.setBatches(partition.read(requested.getOffset(), requested.getMaxBytes()))
                 .build();
     }
 
     ListOffsetsResponse listOffsets(FakeNode node, ListOffsetsRequest request) {
-        ListOffsetsResponse.Builder answer = ListOffsetsResponse.newBuilder();
-        for (ListOffsetsPartition asked : request.getPartitionsList()) {
-            Optional<FakePartition> found = find(asked.getPartition());
-            ListedOffset.Builder listed =
-                    ListedOffset.newBuilder().setPartition(asked.getPartition()).setTimestamp(-1);
+        ListOffsetsResponse.Builder response = ListOffsetsResponse.newBuilder();
+        for (ListOffsetsPartition requested : request.getPartitionsList()) {
+            Optional<FakePartition> found = find(requested.getPartition());
+            ListedOffset.Builder listed = ListedOffset.newBuilder()
+                    .setPartition(requested.getPartition())
+                    .setTimestamp(-1);
             Optional<Error> error = refusal(node, found);
             if (error.isPresent()) {
                 listed.setError(error.get());
-            } else if (asked.getEarliest()) {
+            } else if (requested.getEarliest()) {
                 listed.setOffset(found.orElseThrow().logStartOffset());
-            } else if (asked.getLatest()) {
+            } else if (requested.getLatest()) {
                 listed.setOffset(found.orElseThrow().stableOffset());
             } else {
                 listed.setOffset(-1);
                 for (Record record : found.orElseThrow().records()) {
-                    if (record.timestamp() >= asked.getTimestamp()) {
+                    if (record.timestamp() >= requested.getTimestamp()) {
                         listed.setOffset(record.offset()).setTimestamp(record.timestamp());
                         break;
                     }
                 }
             }
-            answer.addPartitions(listed);
+            response.addPartitions(listed);
         }
-        return answer.build();
+        return response.build();
     }
 
     synchronized GetMetadataResponse metadata(FakeNode node, GetMetadataRequest request) {
-        GetMetadataResponse old = standingStill.get(node.id());
+        GetMetadataResponse old = frozenMetadata.get(node.id());
         if (old != null) {
             return old;
         }
-        GetMetadataResponse.Builder answer = GetMetadataResponse.newBuilder()
+        GetMetadataResponse.Builder response = GetMetadataResponse.newBuilder()
                 .setClusterId(id)
                 .setNodeId(node.id())
                 .setMetadataVersion(version)
                 .setMetadataLeaderId(1);
         for (FakeNode each : nodes.values()) {
-            answer.addNodes(NodeInfo.newBuilder()
+            response.addNodes(NodeInfo.newBuilder()
                     .setNodeId(each.id())
                     .setHost(each.address().host())
                     .setPort(each.address().port()));
         }
-        List<String> asked = request.getTopicsCount() == 0 ? List.copyOf(topics.keySet()) : request.getTopicsList();
-        asked.forEach(name -> answer.addTopics(topics.containsKey(name) ? info(name) : unknown(name)));
-        return answer.build();
+        List<String> requested = request.getTopicsCount() == 0 ? List.copyOf(topics.keySet()) : request.getTopicsList();
+        requested.forEach(name -> response.addTopics(topics.containsKey(name) ? info(name) : unknown(name)));
+        return response.build();
     }
 
     private TopicInfo unknown(String name) {

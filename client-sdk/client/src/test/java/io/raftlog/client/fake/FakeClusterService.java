@@ -24,33 +24,33 @@ final class FakeClusterService extends ClusterGrpc.ClusterImplBase {
     }
 
     @Override
-    public void getMetadata(GetMetadataRequest request, StreamObserver<GetMetadataResponse> answer) {
-        answer(answer, cluster.metadata(node, request));
+    public void getMetadata(GetMetadataRequest request, StreamObserver<GetMetadataResponse> observer) {
+        respond(observer, cluster.metadata(node, request));
     }
 
     @Override
-    public void getNodeStatus(GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> answer) {
-        answer(answer, cluster.status(node));
+    public void getNodeStatus(GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> observer) {
+        respond(observer, cluster.status(node));
     }
 
     @Override
-    public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> answer) {
-        answer(answer, cluster.create(node, request));
+    public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> observer) {
+        respond(observer, cluster.create(node, request));
     }
 
     @Override
-    public void alterTopic(AlterTopicRequest request, StreamObserver<AlterTopicResponse> answer) {
-        answer(answer, cluster.alter(request));
+    public void alterTopic(AlterTopicRequest request, StreamObserver<AlterTopicResponse> observer) {
+        respond(observer, cluster.alter(request));
     }
 
     @Override
-    public void deleteTopic(DeleteTopicRequest request, StreamObserver<DeleteTopicResponse> answer) {
-        answer(answer, cluster.delete(request));
+    public void deleteTopic(DeleteTopicRequest request, StreamObserver<DeleteTopicResponse> observer) {
+        respond(observer, cluster.delete(request));
     }
 
-    private <A> void answer(StreamObserver<A> observer, A answer) {
+    private <A> void respond(StreamObserver<A> observer, A response) {
         node.awaitResumed();
-        observer.onNext(answer);
+        observer.onNext(response);
         observer.onCompleted();
     }
 }

@@ -42,10 +42,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** The group calls of one node: node 1 asks the cluster's coordinator, the others say that it is there. */
+/** The group calls of one node: node 1 delegates to the cluster's coordinator, and the others redirect to node 1. */
 final class FakeGroupService extends GroupsGrpc.GroupsImplBase {
     private static final Duration SESSION = Duration.ofSeconds(10);
-    /** What a member reads is no matter of the model's. */
+    /** The model ignores subscriptions. */
     private static final GroupSubscription ANY = new GroupSubscription(Set.of("any"), "");
 
     private final FakeCluster cluster;
@@ -81,20 +81,20 @@ final class FakeGroupService extends GroupsGrpc.GroupsImplBase {
             return;
         }
         Progress progress = new Progress(Duration.ofMillis(request.getIdleMs()), List.of());
-        answer(
+        respond(
                 out,
                 () -> coordinator()
-                        .beat(profile, new MemberHeartbeat(request.getMemberEpoch(), extent, ANY, held), progress),
+                        .heartbeat(profile, new MemberHeartbeat(request.getMemberEpoch(), extent, ANY, held), progress),
                 FakeGroupService::heartbeat,
                 error -> GroupHeartbeatResponse.newBuilder().setError(error).build());
     }
 
-    private static GroupHeartbeatResponse heartbeat(MemberHeartbeatResponse answer) {
+    private static GroupHeartbeatResponse heartbeat(MemberHeartbeatResponse response) {
         GroupHeartbeatResponse.Builder wire = GroupHeartbeatResponse.newBuilder()
-                .setMemberEpoch(answer.epoch())
-                .setHeartbeatIntervalMs((int) answer.interval().toMillis())
+                .setMemberEpoch(response.epoch())
+                .setHeartbeatIntervalMs((int) response.interval().toMillis())
                 .setSessionTimeoutMs((int) SESSION.toMillis());
-        answer.assignment().ifPresent(all -> wire.setAssignment(assignment(all)));
+        response.assignment().ifPresent(all -> wire.setAssignment(assignment(all)));
         return wire.build();
     }
 
@@ -115,14 +115,14 @@ final class FakeGroupService extends GroupsGrpc.GroupsImplBase {
     public void awaitGroupNews(AwaitGroupNewsRequest request, StreamObserver<AwaitGroupNewsResponse> out) {
         MemberProfile profile =
                 new MemberProfile(request.getGroupId(), ByteStrings.uuid(request.getMemberId()), "", "", SESSION);
-        Duration longest = Duration.ofMillis(request.getMaxWaitMs());
-        answer(
+        Duration maxWait = Duration.ofMillis(request.getMaxWaitMs());
+        respond(
                 out,
                 () -> coordinator()
-                        .news(profile, longest)
+                        .awaitAssignmentChange(profile, maxWait)
                         .copy()
-                        .completeOnTimeout(false, longest.toMillis(), TimeUnit.MILLISECONDS),
-                news -> AwaitGroupNewsResponse.newBuilder().setNews(news).build(),
+                        .completeOnTimeout(false, maxWait.toMillis(), TimeUnit.MILLISECONDS),
+                changed -> AwaitGroupNewsResponse.newBuilder().setNews(changed).build(),
                 error -> AwaitGroupNewsResponse.newBuilder().setError(error).build());
     }
 
@@ -130,7 +130,7 @@ final class FakeGroupService extends GroupsGrpc.GroupsImplBase {
     public void commitOffsets(CommitOffsetsRequest request, StreamObserver<CommitOffsetsResponse> out) {
         Map<PartitionId, Long> offsets = new HashMap<>();
         request.getOffsetsList().forEach(each -> offsets.put(ClientWire.decode(each.getPartition()), each.getOffset()));
-        answer(
+        respond(
                 out,
                 () -> coordinator()
                         .commit(
@@ -141,9 +141,9 @@ final class FakeGroupService extends GroupsGrpc.GroupsImplBase {
                 error -> CommitOffsetsResponse.newBuilder().setError(error).build());
     }
 
-    private static CommitOffsetsResponse committed(Set<PartitionId> asked, Map<PartitionId, Failure> refused) {
+    private static CommitOffsetsResponse committed(Set<PartitionId> requested, Map<PartitionId, Failure> refused) {
         CommitOffsetsResponse.Builder wire = CommitOffsetsResponse.newBuilder();
-        asked.forEach(partition -> {
+        requested.forEach(partition -> {
             CommittedPartition.Builder one = CommittedPartition.newBuilder().setPartition(ClientWire.encode(partition));
             Failure refusal = refused.get(partition);
             if (refusal != null) {
@@ -156,13 +156,14 @@ final class FakeGroupService extends GroupsGrpc.GroupsImplBase {
 
     @Override
     public void fetchOffsets(FetchOffsetsRequest request, StreamObserver<FetchOffsetsResponse> out) {
-        List<PartitionId> asked = new ArrayList<>();
-        request.getPartitionsList().forEach(each -> asked.add(ClientWire.decode(each)));
-        answer(
+        List<PartitionId> requested = new ArrayList<>();
+        request.getPartitionsList().forEach(each -> requested.add(ClientWire.decode(each)));
+        respond(
                 out,
                 () -> coordinator()
                         .committed(
-                                identity(request.getGroupId(), request.getMemberId(), request.getMemberEpoch()), asked),
+                                identity(request.getGroupId(), request.getMemberId(), request.getMemberEpoch()),
+                                requested),
                 FakeGroupService::fetched,
                 error -> FetchOffsetsResponse.newBuilder().setError(error).build());
     }
@@ -185,12 +186,12 @@ final class FakeGroupService extends GroupsGrpc.GroupsImplBase {
         return cluster.groups().coordinator();
     }
 
-    private interface Question<R> {
-        CompletableFuture<R> ask();
+    private interface Call<R> {
+        CompletableFuture<R> run();
     }
 
-    private <R, A> void answer(
-            StreamObserver<A> out, Question<R> question, Function<R, A> answer, Function<Error, A> refusal) {
+    private <R, A> void respond(
+            StreamObserver<A> out, Call<R> call, Function<R, A> response, Function<Error, A> refusal) {
         node.awaitResumed();
         if (node.id() != 1) {
             FakeNode first = cluster.node(1);
@@ -204,11 +205,11 @@ final class FakeGroupService extends GroupsGrpc.GroupsImplBase {
                             .build()));
             return;
         }
-        question.ask()
+        call.run()
                 .whenComplete((result, thrown) -> send(
                         out,
                         thrown == null
-                                ? answer.apply(result)
+                                ? response.apply(result)
                                 : refusal.apply(error(CallFailedException.failureOf(thrown)))));
     }
 
@@ -216,8 +217,8 @@ final class FakeGroupService extends GroupsGrpc.GroupsImplBase {
         return FakePartition.error(failure.code(), failure.refusal().message()).build();
     }
 
-    private static <A> void send(StreamObserver<A> out, A answer) {
-        out.onNext(answer);
+    private static <A> void send(StreamObserver<A> out, A response) {
+        out.onNext(response);
         out.onCompleted();
     }
 }

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 
 /**
- * What the nodes of a {@link FakeCluster} have of consumer groups: whom they ask, and what becomes of the answers.
+ * The group coordinator of a {@link FakeCluster}, and the faults of its responses.
  *
  * <p>Thread-safe.
  */
@@ -17,17 +17,17 @@ public final class FakeGroups {
     private volatile Optional<CoordinatorClient> coordinator = Optional.empty();
     private volatile UnaryOperator<byte[]> bytes = UnaryOperator.identity();
 
-    /** Groups are coordinated from now on; before, a call of theirs fails. */
+    /** Sets the coordinator. Group calls fail until there is one. */
     public void coordinatedBy(CoordinatorClient now) {
         coordinator = Optional.of(now);
     }
 
-    /** What is sent in the place of the bytes of each answer to a call about groups. */
+    /** Transforms the encoded bytes of every response to a group call. */
     public void onBytes(UnaryOperator<byte[]> newBytes) {
         bytes = newBytes;
     }
 
-    /** How many have come, to any node. */
+    /** The number of heartbeats that all nodes have received. */
     public long heartbeats() {
         return heartbeats.get();
     }
@@ -41,8 +41,8 @@ public final class FakeGroups {
     }
 
     ServerServiceDefinition serviceOf(FakeCluster cluster, FakeNode node) {
-        return RawAnswers.around(
-                ServerInterceptors.intercept(new FakeGroupService(cluster, node), new Answers(cluster)),
+        return RawResponseInterceptor.around(
+                ServerInterceptors.intercept(new FakeGroupService(cluster, node), new ResponseInterceptor(cluster)),
                 encoded -> bytes.apply(encoded));
     }
 }

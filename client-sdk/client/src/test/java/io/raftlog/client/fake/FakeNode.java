@@ -20,19 +20,17 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /** One node of a {@link FakeCluster}: a real server on a port of its own. */
 public final class FakeNode {
-    /** Calls that a client may take back within ten seconds; real nodes allow more. */
-    public static final int MAX_TAKEN_BACK = 200;
+    /** How many calls a client may cancel within ten seconds; real nodes allow more. */
+    public static final int MAX_CANCELLED_CALLS = 200;
 
     private final int id;
     private final FakeCluster cluster;
@@ -64,10 +62,7 @@ public final class FakeNode {
     public void start() {
         server = port == 0
                 ? bind()
-                : Awaitility.await()
-                        .pollInterval(Duration.ofMillis(5))
-                        .ignoreException(UncheckedIOException.class)
-                        .until(this::bind, started -> true);
+                : Conditions.await().ignoreException(UncheckedIOException.class).until(this::bind, started -> true);
     }
 
     private Server bind() {
@@ -77,11 +72,11 @@ public final class FakeNode {
                     .executor(threads)
                     .maxInboundMessageSize(8 << 20)
                     .permitKeepAliveTime(1, TimeUnit.SECONDS)
-                    .maxRstFramesPerWindow(MAX_TAKEN_BACK, 10)
-                    .intercept(new OwnCalls(cluster))
-                    .addService(ServerInterceptors.intercept(new BrokerService(), new Answers(cluster)))
-                    .addService(
-                            ServerInterceptors.intercept(new FakeClusterService(cluster, this), new Answers(cluster)))
+                    .maxRstFramesPerWindow(MAX_CANCELLED_CALLS, 10)
+                    .intercept(new ClusterIdInterceptor(cluster))
+                    .addService(ServerInterceptors.intercept(new BrokerService(), new ResponseInterceptor(cluster)))
+                    .addService(ServerInterceptors.intercept(
+                            new FakeClusterService(cluster, this), new ResponseInterceptor(cluster)))
                     .addService(cluster.groups().serviceOf(cluster, this))
                     .build()
                     .start();
@@ -107,7 +102,7 @@ public final class FakeNode {
         }
     }
 
-    /** Takes everything and answers nothing, as a stopped process does. What came is handled after {@link #resume}. */
+    /** Accepts requests without responding, as a suspended process does. They are handled after {@link #resume}. */
     public void pause() {
         hanging = true;
     }
@@ -140,11 +135,11 @@ public final class FakeNode {
     }
 
     private final class ProduceStream implements StreamObserver<ProduceRequest> {
-        private final StreamObserver<ProduceResponse> answers;
+        private final StreamObserver<ProduceResponse> responses;
         private boolean broken;
 
-        ProduceStream(StreamObserver<ProduceResponse> answers) {
-            this.answers = answers;
+        ProduceStream(StreamObserver<ProduceResponse> responses) {
+            this.responses = responses;
         }
 
         @Override
@@ -156,11 +151,11 @@ public final class FakeNode {
                                 FakeNode.this,
                                 request.getPartition(),
                                 request.getBatches(i).asReadOnlyByteBuffer())
-                        .whenComplete((answer, thrown) -> {
+                        .whenComplete((response, thrown) -> {
                             if (thrown != null) {
                                 breakNow();
                             } else {
-                                answer(answer.toBuilder()
+                                respond(response.toBuilder()
                                         .setCorrelationId(correlationId)
                                         .build());
                             }
@@ -168,9 +163,9 @@ public final class FakeNode {
             }
         }
 
-        private synchronized void answer(ProduceResponse answer) {
+        private synchronized void respond(ProduceResponse response) {
             if (!broken) {
-                answers.onNext(answer);
+                responses.onNext(response);
             }
         }
 
@@ -178,7 +173,7 @@ public final class FakeNode {
             if (!broken) {
                 broken = true;
                 streams.remove(this);
-                answers.onError(
+                responses.onError(
                         Status.UNAVAILABLE.withDescription("broken on purpose").asRuntimeException());
             }
         }
@@ -194,40 +189,40 @@ public final class FakeNode {
             streams.remove(this);
             if (!broken) {
                 broken = true;
-                answers.onCompleted();
+                responses.onCompleted();
             }
         }
     }
 
     private final class BrokerService extends BrokerGrpc.BrokerImplBase {
         @Override
-        public StreamObserver<ProduceRequest> produce(StreamObserver<ProduceResponse> answers) {
-            ProduceStream stream = new ProduceStream(answers);
+        public StreamObserver<ProduceRequest> produce(StreamObserver<ProduceResponse> responses) {
+            ProduceStream stream = new ProduceStream(responses);
             streams.add(stream);
             return stream;
         }
 
         @Override
-        public void fetch(FetchRequest request, StreamObserver<FetchResponse> answer) {
+        public void fetch(FetchRequest request, StreamObserver<FetchResponse> response) {
             awaitResumed();
-            answer.onNext(cluster.fetch(FakeNode.this, request));
-            answer.onCompleted();
+            response.onNext(cluster.fetch(FakeNode.this, request));
+            response.onCompleted();
         }
 
         @Override
-        public void listOffsets(ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> answer) {
+        public void listOffsets(ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> response) {
             awaitResumed();
-            answer.onNext(cluster.listOffsets(FakeNode.this, request));
-            answer.onCompleted();
+            response.onNext(cluster.listOffsets(FakeNode.this, request));
+            response.onCompleted();
         }
 
         @Override
-        public void initProducer(InitProducerRequest request, StreamObserver<InitProducerResponse> answer) {
+        public void initProducer(InitProducerRequest request, StreamObserver<InitProducerResponse> response) {
             awaitResumed();
-            answer.onNext(InitProducerResponse.newBuilder()
+            response.onNext(InitProducerResponse.newBuilder()
                     .setProducerId(cluster.nextProducerId())
                     .build());
-            answer.onCompleted();
+            response.onCompleted();
         }
     }
 }

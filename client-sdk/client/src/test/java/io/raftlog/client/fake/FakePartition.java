@@ -40,6 +40,7 @@ public final class FakePartition {
     private long nextOffset;
     private long logStartOffset;
     private int leaderId;
+    private long lastFetchOffset = -1;
     private int leaderEpoch = 1;
     private int maxMessageBytes = 1 << 20;
 
@@ -77,6 +78,14 @@ public final class FakePartition {
 
     synchronized int maxMessageBytes() {
         return maxMessageBytes;
+    }
+
+    synchronized void recordFetch(long offset) {
+        lastFetchOffset = offset;
+    }
+
+    public synchronized long lastFetchOffset() {
+        return lastFetchOffset;
     }
 
     public synchronized long endOffset() {
@@ -177,7 +186,7 @@ public final class FakePartition {
         }
     }
 
-    /** Where readers have to stop. */
+    /** The last stable offset. */
     public synchronized long stableOffset() {
         return open.values().stream().min(Long::compare).orElse(nextOffset);
     }

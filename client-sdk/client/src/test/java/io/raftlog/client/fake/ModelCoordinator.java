@@ -40,7 +40,7 @@ public final class ModelCoordinator implements CoordinatorClient {
         final MemberProfile profile;
         final Set<PartitionId> assigned = new HashSet<>();
         Progress progress = new Progress(Duration.ZERO, List.of());
-        Set<PartitionId> told = Set.of();
+        Set<PartitionId> lastAssignment = Set.of();
         int epoch;
         int previousEpoch;
 
@@ -53,11 +53,11 @@ public final class ModelCoordinator implements CoordinatorClient {
     private final Map<UUID, Member> members = new LinkedHashMap<>();
     private final Map<PartitionId, Long> offsets = new HashMap<>();
     private final Map<PartitionId, List<Long>> commits = new HashMap<>();
-    private final Set<PartitionId> knownAtFirst = new HashSet<>();
+    private final Set<PartitionId> initialPartitions = new HashSet<>();
     private Map<PartitionId, UUID> target = new HashMap<>();
     private int groupEpoch;
     private Duration interval = Duration.ofMillis(20);
-    private final Map<UUID, CompletableFuture<Boolean>> listening = new HashMap<>();
+    private final Map<UUID, CompletableFuture<Boolean>> longPolls = new HashMap<>();
     private boolean silent;
     private final Map<UUID, OpenTransaction> open = new HashMap<>();
     private short producerEpoch;
@@ -70,73 +70,73 @@ public final class ModelCoordinator implements CoordinatorClient {
     }
 
     @Override
-    public CompletableFuture<MemberHeartbeatResponse> beat(
-            MemberProfile member, MemberHeartbeat beat, Progress progress) {
+    public CompletableFuture<MemberHeartbeatResponse> heartbeat(
+            MemberProfile member, MemberHeartbeat heartbeat, Progress progress) {
         try {
-            MemberHeartbeatResponse answer = hear(member, beat);
+            MemberHeartbeatResponse response = handleHeartbeat(member, heartbeat);
             synchronized (this) {
                 members.values().stream()
                         .filter(known -> known.profile.equals(member))
                         .forEach(known -> known.progress = progress);
             }
-            return CompletableFuture.completedFuture(answer);
+            return CompletableFuture.completedFuture(response);
         } catch (CallFailedException e) {
             return CompletableFuture.failedFuture(e);
         }
     }
 
     @Override
-    public synchronized CompletableFuture<Boolean> news(MemberProfile member, Duration longest) {
+    public synchronized CompletableFuture<Boolean> awaitAssignmentChange(MemberProfile member, Duration maxWait) {
         Member known = members.get(member.memberId());
         if (known == null || known.epoch != groupEpoch) {
             return CompletableFuture.completedFuture(true);
         }
-        return listening.computeIfAbsent(member.memberId(), first -> new CompletableFuture<>());
+        return longPolls.computeIfAbsent(member.memberId(), first -> new CompletableFuture<>());
     }
 
-    private void tellAllMembers() {
-        List<CompletableFuture<Boolean>> all = List.copyOf(listening.values());
-        listening.clear();
+    private void notifyMembers() {
+        List<CompletableFuture<Boolean>> all = List.copyOf(longPolls.values());
+        longPolls.clear();
         all.forEach(each -> each.complete(true));
     }
 
-    /** From the next answer on. */
-    public synchronized void beatEvery(Duration time) {
+    /** Applies from the next response on. */
+    public synchronized void setHeartbeatInterval(Duration time) {
         interval = time;
     }
 
-    /** The same, at once. */
-    public synchronized MemberHeartbeatResponse hear(MemberProfile profile, MemberHeartbeat beat) {
+    /** Handles a heartbeat synchronously. */
+    public synchronized MemberHeartbeatResponse handleHeartbeat(MemberProfile profile, MemberHeartbeat heartbeat) {
         failWhenSilent();
         UUID id = profile.memberId();
-        if (beat.isLeave()) {
+        if (heartbeat.isLeave()) {
             require(members.containsKey(id), ErrorCode.UNKNOWN_MEMBER, "no member " + id);
             members.remove(id);
             rebalance();
-            return new MemberHeartbeatResponse(beat.epoch(), interval, Optional.empty());
+            return new MemberHeartbeatResponse(heartbeat.epoch(), interval, Optional.empty());
         }
-        if (beat.epoch() == MemberHeartbeat.JOIN) {
+        if (heartbeat.epoch() == MemberHeartbeat.JOIN) {
             refuseSecondInstance(profile);
             members.put(id, new Member(profile));
-            if (knownAtFirst.isEmpty()) {
-                knownAtFirst.addAll(partitions.get().keySet());
+            if (initialPartitions.isEmpty()) {
+                initialPartitions.addAll(partitions.get().keySet());
             }
             rebalance();
         }
         Member member = member(id);
         require(
-                beat.epoch() == MemberHeartbeat.JOIN
-                        || beat.epoch() == member.epoch
-                        || beat.epoch() == member.previousEpoch,
+                heartbeat.epoch() == MemberHeartbeat.JOIN
+                        || heartbeat.epoch() == member.epoch
+                        || heartbeat.epoch() == member.previousEpoch,
                 ErrorCode.STALE_MEMBER_EPOCH,
-                "epoch " + beat.epoch() + " of member " + id + " is not " + member.epoch);
+                "epoch " + heartbeat.epoch() + " of member " + id + " is not " + member.epoch);
         if (!target.keySet().equals(partitions.get().keySet())) {
             rebalance();
         }
-        if (beat.extent() != MemberHeartbeat.Extent.ALIVE) {
+        if (heartbeat.extent() != MemberHeartbeat.Extent.ALIVE) {
             if (member.assigned.removeIf(
-                    each -> !id.equals(target.get(each)) && !beat.held().contains(each))) {
-                tellAllMembers();
+                    each -> !id.equals(target.get(each)) && !heartbeat.held().contains(each))) {
+                notifyMembers();
             }
         }
         for (PartitionId each : targetOf(id)) {
@@ -151,12 +151,12 @@ public final class ModelCoordinator implements CoordinatorClient {
         Map<PartitionId, String> assignment = new HashMap<>(partitions.get());
         assignment.keySet().retainAll(member.assigned);
         assignment.keySet().retainAll(targetOf(id));
-        boolean same = assignment.keySet().equals(member.told);
-        member.told = Set.copyOf(assignment.keySet());
+        boolean same = assignment.keySet().equals(member.lastAssignment);
+        member.lastAssignment = Set.copyOf(assignment.keySet());
         return new MemberHeartbeatResponse(
                 groupEpoch,
                 interval,
-                same && beat.extent() != MemberHeartbeat.Extent.ALL ? Optional.empty() : Optional.of(assignment));
+                same && heartbeat.extent() != MemberHeartbeat.Extent.ALL ? Optional.empty() : Optional.of(assignment));
     }
 
     private void refuseSecondInstance(MemberProfile profile) {
@@ -202,28 +202,28 @@ public final class ModelCoordinator implements CoordinatorClient {
             }
         }
         target = next;
-        tellAllMembers();
+        notifyMembers();
     }
 
     /** What the member will have after the rebalance. */
     public synchronized Set<PartitionId> targetOf(UUID member) {
-        Set<PartitionId> shall = new HashSet<>();
+        Set<PartitionId> partitionsOfMember = new HashSet<>();
         target.forEach((partition, owner) -> {
             if (owner.equals(member)) {
-                shall.add(partition);
+                partitionsOfMember.add(partition);
             }
         });
-        return shall;
+        return partitionsOfMember;
     }
 
     @Override
     public synchronized CompletableFuture<Map<PartitionId, Failure>> commit(
-            MemberIdentity identity, Map<PartitionId, Long> asked, boolean rewind) {
+            MemberIdentity identity, Map<PartitionId, Long> requested, boolean rewind) {
         try {
             failWhenSilent();
-            Member member = judge(identity);
+            Member member = validate(identity);
             Map<PartitionId, Failure> refused = new HashMap<>();
-            asked.forEach((partition, offset) -> {
+            requested.forEach((partition, offset) -> {
                 long before = offsets.getOrDefault(partition, 0L);
                 if (!member.assigned.contains(partition)) {
                     refused.put(partition, Failure.of(ErrorCode.PARTITION_NOT_OWNED, partition + " is another's"));
@@ -243,13 +243,14 @@ public final class ModelCoordinator implements CoordinatorClient {
 
     @Override
     public synchronized CompletableFuture<Map<PartitionId, CommittedOffset>> committed(
-            MemberIdentity identity, Collection<PartitionId> asked) {
+            MemberIdentity identity, Collection<PartitionId> requested) {
         try {
             failWhenSilent();
-            judge(identity);
+            validate(identity);
             Map<PartitionId, CommittedOffset> found = new HashMap<>();
-            asked.forEach(each -> found.put(
-                    each, new CommittedOffset(Optional.ofNullable(offsets.get(each)), !knownAtFirst.contains(each))));
+            requested.forEach(each -> found.put(
+                    each,
+                    new CommittedOffset(Optional.ofNullable(offsets.get(each)), !initialPartitions.contains(each))));
             return CompletableFuture.completedFuture(found);
         } catch (CallFailedException e) {
             return CompletableFuture.failedFuture(e);
@@ -291,19 +292,19 @@ public final class ModelCoordinator implements CoordinatorClient {
 
     @Override
     public synchronized CompletableFuture<Void> commit(
-            MemberIdentity identity, Map<PartitionId, Long> asked, OpenTransaction transaction) {
+            MemberIdentity identity, Map<PartitionId, Long> requested, OpenTransaction transaction) {
         try {
             failWhenSilent();
             require(
                     transaction.equals(open.get(identity.memberId())),
                     ErrorCode.INVALID_TRANSACTION_STATE,
                     transaction + " is not open");
-            Member member = judge(identity);
+            Member member = validate(identity);
             require(
-                    member.assigned.containsAll(asked.keySet()),
+                    member.assigned.containsAll(requested.keySet()),
                     ErrorCode.PARTITION_NOT_OWNED,
-                    "not all of " + asked.keySet() + " are its own");
-            commit(identity, asked, false);
+                    "not all of " + requested.keySet() + " are its own");
+            commit(identity, requested, false);
             open.remove(identity.memberId());
             endTransaction.accept(transaction.producer(), true);
             return CompletableFuture.completedFuture(null);
@@ -320,7 +321,7 @@ public final class ModelCoordinator implements CoordinatorClient {
         return CompletableFuture.completedFuture(null);
     }
 
-    /** As if the timeout had passed of the transactions that former members left open. */
+    /** Aborts the transactions that former members left open, as their timeout would. */
     public synchronized void expireAbandonedTransactions() {
         Map.copyOf(open).forEach((member, transaction) -> {
             if (!members.containsKey(member)) {
@@ -329,7 +330,7 @@ public final class ModelCoordinator implements CoordinatorClient {
         });
     }
 
-    private Member judge(MemberIdentity identity) {
+    private Member validate(MemberIdentity identity) {
         Member member = member(identity.memberId());
         require(
                 identity.epoch() == member.epoch || identity.epoch() == member.previousEpoch,
@@ -359,7 +360,7 @@ public final class ModelCoordinator implements CoordinatorClient {
         rebalance();
     }
 
-    /** Whether requests get no answer. */
+    /** Whether requests get no response. */
     public synchronized void silent(boolean now) {
         silent = now;
     }
@@ -368,14 +369,14 @@ public final class ModelCoordinator implements CoordinatorClient {
         return Set.copyOf(members.keySet());
     }
 
-    /** What the members said last that their applications work on. */
-    public synchronized List<InHand> inHand() {
+    /** The in-flight records that the members reported last. */
+    public synchronized List<InFlight> inFlight() {
         return members.values().stream()
-                .flatMap(member -> member.progress.inHand().stream())
+                .flatMap(member -> member.progress.inFlight().stream())
                 .toList();
     }
 
-    /** What the member that is idle longest said last. */
+    /** The longest idle time that the members reported last. */
     public synchronized Duration idle() {
         return members.values().stream()
                 .map(member -> member.progress.idle())
@@ -397,7 +398,7 @@ public final class ModelCoordinator implements CoordinatorClient {
     }
 
     private void failWhenSilent() {
-        require(!silent, ErrorCode.TIMED_OUT, "no answer, on purpose");
+        require(!silent, ErrorCode.TIMED_OUT, "injected timeout");
     }
 
     private static void require(boolean condition, ErrorCode code, String message) {

@@ -11,7 +11,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 
-/** Messages of the right type with anything in them. */
+/** Mutates messages and bytes at random. */
 public final class Nonsense {
     private static final List<Long> NUMBERS = List.of(
             0L, 1L, -1L, 7L, (long) Integer.MAX_VALUE, (long) Integer.MIN_VALUE, Long.MAX_VALUE, Long.MIN_VALUE);

@@ -1,4 +1,4 @@
-/** A cluster that keeps its logs in memory, speaks real gRPC, and fails when told to. */
+/** A cluster that keeps its logs in memory, speaks real gRPC, and injects faults. */
 @NullMarked
 package io.raftlog.client.fake;
 

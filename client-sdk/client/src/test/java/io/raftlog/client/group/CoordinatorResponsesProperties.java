@@ -28,13 +28,13 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
-/** Of answers with anything in them only what makes sense is taken, or nothing. */
+/** A randomly mutated response is either rejected or decoded to valid values. */
 class CoordinatorResponsesProperties {
     private static final UUID TOPIC = PartitionId.toTopicId(new UUID(7, 7));
     private static final PartitionId FIRST = new PartitionId(TOPIC, 0);
     private static final PartitionId SECOND = new PartitionId(TOPIC, 1);
     private static final Set<PartitionId> BOTH = Set.of(FIRST, SECOND);
-    private static final MemberHeartbeat BEAT = new MemberHeartbeat(
+    private static final MemberHeartbeat HEARTBEAT = new MemberHeartbeat(
             3, MemberHeartbeat.Extent.ALL, new GroupSubscription(Set.of("orders"), ""), Set.of(FIRST));
     private static final GroupHeartbeatResponse ASSIGNED = GroupHeartbeatResponse.newBuilder()
             .setMemberEpoch(3)
@@ -64,8 +64,8 @@ class CoordinatorResponsesProperties {
     }
 
     @Example
-    void whatMakesSenseIsTakenAsItIs() {
-        assertThat(CoordinatorResponses.beat(BEAT, ASSIGNED))
+    void validResponsesAreDecoded() {
+        assertThat(CoordinatorResponses.heartbeat(HEARTBEAT, ASSIGNED))
                 .isEqualTo(new MemberHeartbeatResponse(
                         3, Duration.ofSeconds(1), Optional.of(Map.of(FIRST, "orders", SECOND, "orders"))));
         assertThat(CoordinatorResponses.refusals(BOTH, COMMITTED)).isEmpty();
@@ -76,21 +76,21 @@ class CoordinatorResponsesProperties {
     }
 
     @Property
-    void aMemberIsToldToLiveAndToBeatWithPauses(@ForAll long seed) {
-        answerOrRefusal(() -> {
-            MemberHeartbeatResponse answer =
-                    CoordinatorResponses.beat(BEAT, (GroupHeartbeatResponse) new Nonsense(seed).of(ASSIGNED));
+    void anAcceptedHeartbeatResponseHasAValidEpochAndInterval(@ForAll long seed) {
+        acceptedOrRejected(() -> {
+            MemberHeartbeatResponse response =
+                    CoordinatorResponses.heartbeat(HEARTBEAT, (GroupHeartbeatResponse) new Nonsense(seed).of(ASSIGNED));
 
-            assertThat(answer.epoch()).isPositive();
-            assertThat(answer.interval()).isBetween(Duration.ofMillis(10), Duration.ofMinutes(1));
-            assertThat(answer.assignment().orElse(Map.of()).values())
-                    .allMatch(name -> name.length() <= Names.MOST_CHARACTERS);
+            assertThat(response.epoch()).isPositive();
+            assertThat(response.interval()).isBetween(Duration.ofMillis(10), Duration.ofMinutes(1));
+            assertThat(response.assignment().orElse(Map.of()).values())
+                    .allMatch(name -> name.length() <= Names.MAX_LENGTH);
         });
     }
 
     @Property
-    void eachOffsetIsCommittedOrRefusedByItsName(@ForAll long seed) {
-        answerOrRefusal(() -> {
+    void anAcceptedCommitResponseCoversEveryPartition(@ForAll long seed) {
+        acceptedOrRejected(() -> {
             var nonsense = (CommitOffsetsResponse) new Nonsense(seed).of(COMMITTED);
 
             assertThat(BOTH)
@@ -101,8 +101,8 @@ class CoordinatorResponsesProperties {
     }
 
     @Property
-    void ofEachPartitionAnOffsetIsToldOrThatThereIsNone(@ForAll long seed) {
-        answerOrRefusal(() -> {
+    void anAcceptedOffsetResponseCoversEveryPartition(@ForAll long seed) {
+        acceptedOrRejected(() -> {
             var nonsense = (FetchOffsetsResponse) new Nonsense(seed).of(FETCHED);
             Map<PartitionId, CommittedOffset> offsets = CoordinatorResponses.offsets(BOTH, nonsense);
 
@@ -112,36 +112,39 @@ class CoordinatorResponsesProperties {
         });
     }
 
-    private static void answerOrRefusal(Runnable answer) {
+    private static void acceptedOrRejected(Runnable response) {
         try {
-            answer.run();
+            response.run();
         } catch (IllegalArgumentException | CallFailedException refused) {
             assertThat(refused).hasMessageMatching("(?s).+");
         }
     }
 
     @Example
-    void anEpochThatWouldSaySomethingElseThanIAmHereIsRefused() {
+    void theJoinAndLeaveEpochsAreRejected() {
         for (int epoch : List.of(0, -1, -2, Integer.MIN_VALUE)) {
             refused(
                     "a member with epoch " + epoch,
-                    () -> CoordinatorResponses.beat(
-                            BEAT, ASSIGNED.toBuilder().setMemberEpoch(epoch).build()));
+                    () -> CoordinatorResponses.heartbeat(
+                            HEARTBEAT,
+                            ASSIGNED.toBuilder().setMemberEpoch(epoch).build()));
         }
     }
 
     @Example
-    void anIntervalThatIsNoneOrLongerThanTheSessionIsRefusedAndAnyOtherIsKeptInBounds() {
+    void anInvalidIntervalIsRejectedAndAValidOneIsClamped() {
         for (int interval : List.of(0, -1, 10_000, Integer.MAX_VALUE)) {
-            refused("heartbeats every " + interval + " ms in a session of 10000 ms", () -> beats(interval, 10_000));
+            refused(
+                    "heartbeats every " + interval + " ms in a session of 10000 ms",
+                    () -> heartbeats(interval, 10_000));
         }
-        assertThat(beats(1, 10_000).interval()).isEqualTo(Duration.ofMillis(10));
-        assertThat(beats(100_000, Integer.MAX_VALUE).interval()).isEqualTo(Duration.ofMinutes(1));
+        assertThat(heartbeats(1, 10_000).interval()).isEqualTo(Duration.ofMillis(10));
+        assertThat(heartbeats(100_000, Integer.MAX_VALUE).interval()).isEqualTo(Duration.ofMinutes(1));
     }
 
-    private static MemberHeartbeatResponse beats(int interval, int session) {
-        return CoordinatorResponses.beat(
-                BEAT,
+    private static MemberHeartbeatResponse heartbeats(int interval, int session) {
+        return CoordinatorResponses.heartbeat(
+                HEARTBEAT,
                 ASSIGNED.toBuilder()
                         .setHeartbeatIntervalMs(interval)
                         .setSessionTimeoutMs(session)
@@ -149,11 +152,11 @@ class CoordinatorResponsesProperties {
     }
 
     @Example
-    void whoHasSaidGoodbyeMindsNoneOfIt() {
-        MemberHeartbeat leave =
-                new MemberHeartbeat(MemberHeartbeat.LEAVE, MemberHeartbeat.Extent.ALIVE, BEAT.subscription(), Set.of());
+    void theResponseToALeaveIsIgnored() {
+        MemberHeartbeat leave = new MemberHeartbeat(
+                MemberHeartbeat.LEAVE, MemberHeartbeat.Extent.ALIVE, HEARTBEAT.subscription(), Set.of());
 
-        assertThat(CoordinatorResponses.beat(leave, GroupHeartbeatResponse.getDefaultInstance())
+        assertThat(CoordinatorResponses.heartbeat(leave, GroupHeartbeatResponse.getDefaultInstance())
                         .assignment())
                 .isEmpty();
     }
@@ -171,13 +174,13 @@ class CoordinatorResponsesProperties {
         for (String name : names) {
             assignment.addTopics(topic(name));
         }
-        return CoordinatorResponses.beat(
-                BEAT, ASSIGNED.toBuilder().setAssignment(assignment).build());
+        return CoordinatorResponses.heartbeat(
+                HEARTBEAT, ASSIGNED.toBuilder().setAssignment(assignment).build());
     }
 
     @Example
-    void aPartitionThatIsLeftOutIsNotTakenForCommittedNorForOneWithoutAnOffset() {
-        String half = "asked for 2 partitions, got an answer for 1, not the same";
+    void aResponseThatOmitsAPartitionIsRejected() {
+        String half = "requested 2 partitions, got a response for 1, not the same";
 
         refused(
                 half,
@@ -190,7 +193,7 @@ class CoordinatorResponsesProperties {
     }
 
     @Example
-    void anOffsetThatIsNoneIsRefused() {
+    void anInvalidOffsetIsRejected() {
         refused(
                 "offset -2 is committed",
                 () -> CoordinatorResponses.offsets(
@@ -200,7 +203,7 @@ class CoordinatorResponsesProperties {
                                         0, FETCHED.getPartitions(0).toBuilder().setOffset(-2))
                                 .build()));
         refused(
-                "two answers for one partition",
+                "two offsets for one partition",
                 () -> CoordinatorResponses.offsets(
                         BOTH,
                         FETCHED.toBuilder()
@@ -209,7 +212,7 @@ class CoordinatorResponsesProperties {
                                 .build()));
     }
 
-    private static void refused(String message, ThrowingCallable answer) {
-        assertThatIllegalArgumentException().isThrownBy(answer).withMessage(message);
+    private static void refused(String message, ThrowingCallable response) {
+        assertThatIllegalArgumentException().isThrownBy(response).withMessage(message);
     }
 }

@@ -20,7 +20,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 
-/** Members come, go, lose answers and are thrown out, in front of a {@link ModelCoordinator}. */
+/** Members join, leave, lose responses and are fenced, against a {@link ModelCoordinator}. */
 final class GroupSessionSimulation {
     private static final UUID TOPIC = new UUID(1, 1L << 32);
     private static final GroupSubscription SUBSCRIPTION = new GroupSubscription(Set.of("orders"), "");
@@ -41,14 +41,14 @@ final class GroupSessionSimulation {
 
     private final Random random;
     private final double fencing;
-    private final boolean lateBeats;
-    private final List<Runnable> underWay = new ArrayList<>();
+    private final boolean lateHeartbeats;
+    private final List<Runnable> delayed = new ArrayList<>();
     private final Map<PartitionId, String> partitions = new HashMap<>();
     private final ModelCoordinator coordinator = new ModelCoordinator(() -> partitions);
     private final List<Member> members = new ArrayList<>();
 
-    GroupSessionSimulation(long seed, double fencing, boolean lateBeats) {
-        this.lateBeats = lateBeats;
+    GroupSessionSimulation(long seed, double fencing, boolean lateHeartbeats) {
+        this.lateHeartbeats = lateHeartbeats;
         this.random = new Random(seed);
         this.fencing = fencing;
         addPartitions(1 + random.nextInt(12));
@@ -77,8 +77,8 @@ final class GroupSessionSimulation {
             case 0 -> join();
             case 1 -> leave();
             case 2 -> addPartitions(random.nextInt(2));
-            case 3, 4, 5, 6, 7, 8, 9 -> beat(any());
-            case 10, 11 -> beatWithoutAnswer(any());
+            case 3, 4, 5, 6, 7, 8, 9 -> heartbeat(any());
+            case 10, 11 -> heartbeatWithoutResponse(any());
             case 12 -> arriveLate();
             default -> work(any());
         }
@@ -101,52 +101,52 @@ final class GroupSessionSimulation {
         Member member = any();
         members.remove(member);
         member.state.leave(MemberHeartbeat.LEAVE);
-        beat(member);
+        heartbeat(member);
         assertThat(member.state.phase()).isEqualTo(GroupSessionState.Phase.GONE);
     }
 
-    private void beat(Member member) {
-        Optional<MemberHeartbeat> beat = member.state.beat();
-        if (beat.isPresent()) {
+    private void heartbeat(Member member) {
+        Optional<MemberHeartbeat> heartbeat = member.state.heartbeat();
+        if (heartbeat.isPresent()) {
             try {
-                MemberHeartbeatResponse answer = coordinator.hear(member.profile, beat.get());
-                member.changes.addAll(member.state.answered(
-                        beat.get(), answer.epoch(), answer.assignment().map(Map::keySet)));
+                MemberHeartbeatResponse response = coordinator.handleHeartbeat(member.profile, heartbeat.get());
+                member.changes.addAll(member.state.onResponse(
+                        heartbeat.get(), response.epoch(), response.assignment().map(Map::keySet)));
             } catch (CallFailedException e) {
-                member.changes.addAll(member.state.failed(beat.get(), e.failure()));
+                member.changes.addAll(member.state.failed(heartbeat.get(), e.failure()));
             }
         }
     }
 
-    /** A request that the member gave up long ago reaches the coordinator; its answer is lost. */
+    /** A request that the member abandoned long ago reaches the coordinator; its response is lost. */
     private void arriveLate() {
-        if (!underWay.isEmpty()) {
-            underWay.remove(random.nextInt(underWay.size())).run();
+        if (!delayed.isEmpty()) {
+            delayed.remove(random.nextInt(delayed.size())).run();
         }
     }
 
-    private void beatWithoutAnswer(Member member) {
-        Optional<MemberHeartbeat> beat = member.state.beat();
-        if (beat.isPresent()) {
+    private void heartbeatWithoutResponse(Member member) {
+        Optional<MemberHeartbeat> heartbeat = member.state.heartbeat();
+        if (heartbeat.isPresent()) {
             Runnable arrival = () -> {
                 try {
-                    coordinator.hear(member.profile, beat.get());
+                    coordinator.handleHeartbeat(member.profile, heartbeat.get());
                 } catch (CallFailedException e) {
-                    // Not heard of either.
+                    // The refusal is lost too.
                 }
             };
             // A late join would create a member without a client, until it expires.
-            if (lateBeats && beat.get().epoch() != MemberHeartbeat.JOIN && random.nextBoolean()) {
-                underWay.add(arrival);
+            if (lateHeartbeats && heartbeat.get().epoch() != MemberHeartbeat.JOIN && random.nextBoolean()) {
+                delayed.add(arrival);
             } else {
                 arrival.run();
             }
             member.changes.addAll(
-                    member.state.failed(beat.get(), Failure.of(ErrorCode.TIMED_OUT, "the answer was lost")));
+                    member.state.failed(heartbeat.get(), Failure.of(ErrorCode.TIMED_OUT, "the response was lost")));
         }
     }
 
-    /** The application does one thing: takes a change, or ends with a partition that it is to let go. */
+    /** The application does one thing: takes a change, or releases a revoked partition. */
     private void work(Member member) {
         if (!member.stopping.isEmpty() && random.nextBoolean()) {
             PartitionId done = member.stopping.iterator().next();
@@ -174,7 +174,7 @@ final class GroupSessionSimulation {
     }
 
     private void verifyReaders() {
-        if (fencing == 0 && !lateBeats) {
+        if (fencing == 0 && !lateHeartbeats) {
             Set<PartitionId> read = new HashSet<>();
             members.forEach(member -> member.reading.forEach(each ->
                     assertThat(read.add(each)).as("two readers of " + each).isTrue()));
@@ -184,7 +184,7 @@ final class GroupSessionSimulation {
     private void settle() {
         for (int i = 0; i < STEPS_TO_SETTLE; i++) {
             for (Member member : List.copyOf(members)) {
-                beat(member);
+                heartbeat(member);
                 while (!member.changes.isEmpty() || !member.stopping.isEmpty()) {
                     work(member);
                 }
@@ -195,7 +195,7 @@ final class GroupSessionSimulation {
             assertThat(member.reading)
                     .as("what %s reads", member.state.phase())
                     .isEqualTo(coordinator.targetOf(member.profile.memberId()));
-            assertThat(member.state.hasNews()).isFalse();
+            assertThat(member.state.needsImmediateHeartbeat()).isFalse();
             read.addAll(member.reading);
         }
         assertThat(read).isEqualTo(members.isEmpty() ? Set.of() : partitions.keySet());

@@ -10,12 +10,12 @@ class GroupSessionStateProperties {
     }
 
     @Property(tries = 300)
-    void membersThatWereFencedLetGoOfEverythingAndComeBack(@ForAll long seed) {
+    void fencedMembersReleaseEverythingAndRejoin(@ForAll long seed) {
         new GroupSessionSimulation(seed, 0.05, false).run(200);
     }
 
     @Property(tries = 300)
-    void whatComesLateIsMadeUpForWithoutARebalance(@ForAll long seed) {
+    void lateHeartbeatsAreRepairedWithoutARebalance(@ForAll long seed) {
         new GroupSessionSimulation(seed, 0, true).run(200);
     }
 }

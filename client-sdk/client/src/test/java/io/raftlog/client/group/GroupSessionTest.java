@@ -1,9 +1,10 @@
 package io.raftlog.client.group;
 
+import static io.raftlog.client.fake.Conditions.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
-import static org.awaitility.Awaitility.await;
 
+import io.raftlog.client.fake.MockClock;
 import io.raftlog.client.group.CoordinatorClient.Progress;
 import io.raftlog.client.routing.Failure;
 import io.raftlog.model.PartitionId;
@@ -22,36 +23,37 @@ import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A member whose coordinator answers at once, and never twice the same. */
+/** A member whose coordinator responds immediately, with changing assignments. */
 @Timeout(60)
 class GroupSessionTest {
     private static final Duration HOUR = Duration.ofHours(1);
-    private static final Duration SOON = Duration.ofSeconds(30);
     private static final MemberProfile PROFILE = new MemberProfile("billing", new UUID(1, 1), "", "test", HOUR);
     private static final GroupSubscription ORDERS = new GroupSubscription(Set.of("orders"), "");
 
-    /** Answers each heartbeat by its number, and always has news. */
-    private static final class Fickle implements CoordinatorClient {
-        final AtomicLong beats = new AtomicLong();
-        private final LongFunction<Map<PartitionId, String>> assignments;
-        private final boolean news;
+    private final MockClock clock = new MockClock();
 
-        Fickle(boolean news, LongFunction<Map<PartitionId, String>> assignments) {
-            this.news = news;
+    /** Computes the assignment from the number of the heartbeat. Its long polls return immediately. */
+    private static final class FlappingCoordinator implements CoordinatorClient {
+        final AtomicLong heartbeats = new AtomicLong();
+        private final LongFunction<Map<PartitionId, String>> assignments;
+        private final boolean alwaysChanged;
+
+        FlappingCoordinator(boolean alwaysChanged, LongFunction<Map<PartitionId, String>> assignments) {
+            this.alwaysChanged = alwaysChanged;
             this.assignments = assignments;
         }
 
         @Override
-        public CompletableFuture<MemberHeartbeatResponse> beat(
-                MemberProfile member, MemberHeartbeat beat, Progress progress) {
-            Map<PartitionId, String> assignment = assignments.apply(beats.incrementAndGet());
-            return CompletableFuture.completedFuture(
-                    new MemberHeartbeatResponse(beat.isLeave() ? beat.epoch() : 1, HOUR, Optional.of(assignment)));
+        public CompletableFuture<MemberHeartbeatResponse> heartbeat(
+                MemberProfile member, MemberHeartbeat heartbeat, Progress progress) {
+            Map<PartitionId, String> assignment = assignments.apply(heartbeats.incrementAndGet());
+            return CompletableFuture.completedFuture(new MemberHeartbeatResponse(
+                    heartbeat.isLeave() ? heartbeat.epoch() : 1, HOUR, Optional.of(assignment)));
         }
 
         @Override
-        public CompletableFuture<Boolean> news(MemberProfile member, Duration longest) {
-            return CompletableFuture.completedFuture(news);
+        public CompletableFuture<Boolean> awaitAssignmentChange(MemberProfile member, Duration maxWait) {
+            return CompletableFuture.completedFuture(alwaysChanged);
         }
 
         @Override
@@ -88,27 +90,28 @@ class GroupSessionTest {
         return new PartitionId(PartitionId.toTopicId(new UUID(topic, 0)), 0);
     }
 
-    private static GroupSession member(CoordinatorClient coordinator) {
-        return new GroupSession(coordinator, PROFILE, ORDERS, () -> new Progress(Duration.ZERO, List.of()), () -> {});
+    private GroupSession member(CoordinatorClient coordinator) {
+        return new GroupSession(
+                coordinator, PROFILE, ORDERS, () -> new Progress(Duration.ZERO, List.of()), () -> {}, clock);
     }
 
     @Test
-    void aCoordinatorThatChangesItsMindWithEachAnswerIsNotAskedWithoutAPause() throws Exception {
-        var coordinator = new Fickle(true, beat -> Map.of(partition(beat), "orders"));
+    void aFlappingAssignmentCausesNoBusyLoop() throws Exception {
+        var coordinator = new FlappingCoordinator(true, heartbeat -> Map.of(partition(heartbeat), "orders"));
         long begun = System.nanoTime();
         GroupSession member = member(coordinator);
 
-        await().atMost(SOON).until(() -> coordinator.beats.get() >= 30);
+        await().until(() -> coordinator.heartbeats.get() >= 30);
         releaseAll(member);
-        await().atMost(SOON).until(() -> {
+        await().until(() -> {
             releaseAll(member);
-            return coordinator.beats.get() >= 60;
+            return coordinator.heartbeats.get() >= 60;
         });
         member.leave().get(10, TimeUnit.SECONDS);
 
         // Two for each 20 ms, and some to begin with.
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
-        assertThat(coordinator.beats.get()).isLessThan(10 + millis / 8);
+        assertThat(coordinator.heartbeats.get()).isLessThan(10 + millis / 8);
     }
 
     private static void releaseAll(GroupSession member) {
@@ -120,15 +123,17 @@ class GroupSessionTest {
     }
 
     @Test
-    void changesThatAreNotTakenAreBounded() throws Exception {
-        var coordinator = new Fickle(true, beat -> Map.of(partition(beat), "orders"));
+    void pendingChangesAreBounded() throws Exception {
+        var coordinator = new FlappingCoordinator(true, heartbeat -> Map.of(partition(heartbeat), "orders"));
         GroupSession member = member(coordinator);
 
-        await().atMost(SOON).until(() -> coordinator.beats.get() >= 250);
+        clock.runAccelerated(() -> await().until(() -> coordinator.heartbeats.get() >= 250));
+        // With the clock frozen, no heartbeats add changes while these are counted.
+        clock.freeze();
 
         assertThat(taken(member)).hasSizeBetween(90, 110);
-        long asked = coordinator.beats.get();
-        await().atMost(SOON).until(() -> coordinator.beats.get() >= asked + 20);
+        long before = coordinator.heartbeats.get();
+        clock.runAccelerated(() -> await().until(() -> coordinator.heartbeats.get() >= before + 20));
         assertThat(taken(member)).isNotEmpty();
         member.leave().get(10, TimeUnit.SECONDS);
     }
@@ -142,15 +147,16 @@ class GroupSessionTest {
     }
 
     @Test
-    void aPartitionThatIsLetGoOfIsForgotten() throws Exception {
-        var coordinator = new Fickle(true, beat -> beat < 5 ? Map.of(partition(1), "orders") : Map.of());
+    void aReleasedPartitionIsForgotten() throws Exception {
+        var coordinator =
+                new FlappingCoordinator(true, heartbeat -> heartbeat < 5 ? Map.of(partition(1), "orders") : Map.of());
         GroupSession member = member(coordinator);
-        await().atMost(SOON).until(() -> coordinator.beats.get() >= 1);
-        await().atMost(SOON).until(() -> member.nextChange() instanceof AssignmentChange.Assigned);
+        await().until(() -> coordinator.heartbeats.get() >= 1);
+        await().until(() -> member.nextChange() instanceof AssignmentChange.Assigned);
         assertThat(member.topicOf(partition(1))).isEqualTo("orders");
 
-        // Heard by the member's own loop, and forgotten with the next answer: no number of heartbeats says that it was.
-        await().atMost(SOON).untilAsserted(() -> {
+        // The session forgets the partition at the first response after its loop has handled the release.
+        await().untilAsserted(() -> {
             releaseAll(member);
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> member.topicOf(partition(1)))
@@ -161,18 +167,19 @@ class GroupSessionTest {
 
     @Test
     void aTopicThatLosesItsNameKeepsTheOneThatItHad() throws Exception {
-        var coordinator = new Fickle(true, beat -> Map.of(partition(1), beat == 1 ? "orders" : ""));
+        var coordinator =
+                new FlappingCoordinator(true, heartbeat -> Map.of(partition(1), heartbeat == 1 ? "orders" : ""));
         GroupSession member = member(coordinator);
 
-        await().atMost(SOON).until(() -> coordinator.beats.get() >= 5);
+        await().until(() -> coordinator.heartbeats.get() >= 5);
 
         assertThat(member.topicOf(partition(1))).isEqualTo("orders");
         member.leave().get(10, TimeUnit.SECONDS);
     }
 
     @Test
-    void whoDoubtsAfterTheEndIsToldAtOnce() throws Exception {
-        var coordinator = new Fickle(false, beat -> Map.of());
+    void confirmCompletesAfterTheMemberHasLeft() throws Exception {
+        var coordinator = new FlappingCoordinator(false, heartbeat -> Map.of());
         GroupSession member = member(coordinator);
         member.leave().get(10, TimeUnit.SECONDS);
 

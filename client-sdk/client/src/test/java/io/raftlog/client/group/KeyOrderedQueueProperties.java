@@ -92,13 +92,13 @@ class KeyOrderedQueueProperties {
         }
     }
 
-    /** Lets the partition go, and has it back once nothing is worked on: from what could be committed. */
+    /** Drains the partition. Once it is idle, it is assigned again from its committable offset. */
     private void leave(Random random, TopicPartition partition) {
         if (!leaving.contains(partition) && random.nextInt(10) > 0) {
             return;
         }
         boolean idle = running.stream().noneMatch(task -> task.partition().equals(partition));
-        assertThat(work.letGo(partition)).isEqualTo(idle);
+        assertThat(work.drain(partition)).isEqualTo(idle);
         leaving.add(partition);
         if (idle) {
             OptionalLong committable = work.committable(partition);
@@ -115,12 +115,12 @@ class KeyOrderedQueueProperties {
         open.forEach((partition, offsets) -> {
             assertThat(work.committable(partition))
                     .hasValue(offsets.stream().min(Long::compare).orElse(next.getOrDefault(partition, 0L)));
-            assertThat(work.inHand(partition)).isEqualTo(offsets.size());
+            assertThat(work.inFlight(partition)).isEqualTo(offsets.size());
         });
     }
 
     @Example
-    void aPartitionIsIdleWhileItIsWorkedOnAndNoRecordOfItEnds() {
+    void aBusyPartitionIsIdleUntilOneOfItsRecordsFinishes() {
         TopicPartition stuck = new TopicPartition("orders", 0);
         TopicPartition slow = new TopicPartition("orders", 1);
         work.add(stuck, 0, "a", "a");
@@ -135,12 +135,12 @@ class KeyOrderedQueueProperties {
         assertThat(work.idleNanos(400))
                 .as("what another partition does is no help")
                 .isEqualTo(300);
-        work.letGo(stuck);
+        work.drain(stuck);
         assertThat(work.idleNanos(500)).as("nor that it is to go").isEqualTo(400);
     }
 
     @Example
-    void aMemberIsNotIdleWhileItFinishesRecordsOrWaitsToTryAgain() {
+    void aMemberIsNotIdleWhileItFinishesRecordsOrWaitsForARetry() {
         TopicPartition partition = new TopicPartition("orders", 0);
         for (int offset = 0; offset < 10; offset++) {
             work.add(partition, offset, "a", "a");
@@ -156,7 +156,7 @@ class KeyOrderedQueueProperties {
         assertThat(work.idleNanos(now + 900)).isZero();
     }
 
-    /** Nothing that was delivered and stayed is left lying. */
+    /** Every record of a partition that is not draining is eventually processed. */
     private void finish(long now) {
         Random first = new Random(0);
         while (!running.isEmpty() || begin(now + 100)) {

@@ -12,7 +12,7 @@ import net.jqwik.api.Property;
 
 class ProcessedOffsetsProperties {
     @Property
-    void everythingDeliveredBeforeTheCommittableOffsetIsDoneAndItIsAsHighAsCanBe(@ForAll long seed) {
+    void theCommittableOffsetIsThatOfTheFirstUnfinishedRecord(@ForAll long seed) {
         Random random = new Random(seed);
         ProcessedOffsets offsets = new ProcessedOffsets();
         List<Long> delivered = new ArrayList<>();
@@ -21,15 +21,15 @@ class ProcessedOffsetsProperties {
         long highest = -1;
 
         for (int i = 0; i < 300; i++) {
-            List<Long> inHand =
+            List<Long> inFlight =
                     delivered.stream().filter(each -> !done.contains(each)).toList();
-            if (inHand.isEmpty() || random.nextBoolean()) {
+            if (inFlight.isEmpty() || random.nextBoolean()) {
                 // Compaction leaves gaps.
                 next += random.nextInt(3) == 0 ? random.nextInt(5) : 0;
                 offsets.delivered(next);
                 delivered.add(next++);
             } else {
-                long finished = inHand.get(random.nextInt(inHand.size()));
+                long finished = inFlight.get(random.nextInt(inFlight.size()));
                 offsets.done(finished);
                 done.add(finished);
             }
@@ -40,7 +40,7 @@ class ProcessedOffsetsProperties {
                     .findFirst()
                     .orElse(next);
             assertThat(committable).isEqualTo(expected).isGreaterThanOrEqualTo(highest);
-            assertThat(offsets.inHand()).isEqualTo(delivered.size() - done.size());
+            assertThat(offsets.inFlight()).isEqualTo(delivered.size() - done.size());
             highest = committable;
         }
     }

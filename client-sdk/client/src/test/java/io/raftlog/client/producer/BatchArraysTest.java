@@ -13,17 +13,17 @@ class BatchArraysTest {
     private static final int BATCH = 50_000;
 
     @Test
-    void anArrayIsGivenToOneAtATime() {
+    void anArrayHasOneUserAtATime() {
         BatchArrays arrays = new BatchArrays(BATCH, 32 << 20);
         byte[] first = arrays.take(BATCH);
-        arrays.giveBack(first);
+        arrays.release(first);
 
         assertThat(arrays.take(BATCH)).isSameAs(first);
         assertThat(arrays.take(BATCH)).isNotSameAs(first).hasSize(BATCH);
     }
 
     @Test
-    void whatIsKeptIsAtMostAnEighthOfTheBuffer() {
+    void thePoolHoldsAtMostAnEighthOfTheBuffer() {
         int buffer = 8 << 20;
         BatchArrays arrays = new BatchArrays(BATCH, buffer);
         List<Integer> lengths = List.of(1, 4 << 10, 8 << 10, 16 << 10, 32 << 10, BATCH, BATCH + 1);
@@ -31,7 +31,7 @@ class BatchArraysTest {
         lengths.forEach(
                 length -> Stream.generate(() -> new byte[length]).limit(200).forEach(given::add));
 
-        given.forEach(arrays::giveBack);
+        given.forEach(arrays::release);
 
         long kept = lengths.stream()
                 .flatMap(length -> Stream.generate(() -> arrays.take(length)).limit(200))

@@ -2,8 +2,8 @@ package io.raftlog.client.producer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.client.producer.ModelBroker.Answer;
 import io.raftlog.client.producer.ModelBroker.Request;
+import io.raftlog.client.producer.ModelBroker.Response;
 import io.raftlog.client.producer.PartitionLane.Next;
 import io.raftlog.client.producer.ProducerBatch.Status;
 import io.raftlog.client.routing.Failure;
@@ -25,32 +25,32 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * A lane on a network that loses connections and answers, delivers late what a lost connection had taken, and changes
- * leaders, in front of a {@link ModelBroker}.
+ * A lane on a network that loses connections and responses, delivers requests of lost connections late, and changes
+ * leaders, against a {@link ModelBroker}.
  */
 final class LaneSimulation {
-    /** What may happen beside the ordinary. */
-    enum Trouble {
-        /** Batches that the broker sometimes refuses for good: a limit that is changed to and fro. */
+    /** Optional faults. */
+    enum Fault {
+        /** Batches that the broker sometimes refuses as too large, as if its limit kept changing. */
         TOO_LARGE,
         /** Deadlines that pass. */
         EXPIRY,
-        /** The broker forgets a producer that was silent. */
-        AMNESIA
+        /** The broker expires an idle producer. */
+        PRODUCER_EXPIRY
     }
 
     private static final long[] DEADLINES_AFTER = {4, 15, 60};
 
-    /** Requests in the order of sending; answers come in any order. */
+    /** Requests in the order of sending; responses come in any order. */
     private static final class Connection {
         final Deque<Request> requests = new ArrayDeque<>();
-        final List<Answer> answers = new ArrayList<>();
-        boolean heard = true;
+        final List<Response> responses = new ArrayList<>();
+        boolean open = true;
         boolean reached;
     }
 
     private final Random random;
-    private final Set<Trouble> troubles;
+    private final Set<Fault> faults;
     private final long deadlineAfter;
     private final ModelBroker broker = new ModelBroker();
     private final List<ProducerBatch> added = new ArrayList<>();
@@ -65,9 +65,9 @@ final class LaneSimulation {
     private long now;
     private long identities;
 
-    LaneSimulation(long seed, Set<Trouble> troubles) {
+    LaneSimulation(long seed, Set<Fault> faults) {
         this.random = new Random(seed);
-        this.troubles = troubles;
+        this.faults = faults;
         this.deadlineAfter = DEADLINES_AFTER[random.nextInt(DEADLINES_AFTER.length)];
     }
 
@@ -84,17 +84,17 @@ final class LaneSimulation {
             case 0, 1, 2 -> add();
             case 3, 4, 5 -> send();
             case 6, 7, 8 -> deliver();
-            case 9, 10, 11 -> answer();
+            case 9, 10, 11 -> response();
             case 12 -> giveIdentity();
             case 13 -> loseConnection();
             case 14 -> {
                 now += random.nextInt(8);
-                if (troubles.contains(Trouble.EXPIRY)) {
+                if (faults.contains(Fault.EXPIRY)) {
                     lane.expire(now);
                 }
             }
             case 15 -> {
-                if (troubles.contains(Trouble.AMNESIA) && lane.isEmpty()) {
+                if (faults.contains(Fault.PRODUCER_EXPIRY) && lane.isEmpty()) {
                     forget();
                 }
             }
@@ -110,7 +110,7 @@ final class LaneSimulation {
         }
         ProducerBatch batch =
                 new ProducerBatch(records, Collections.nCopies(count, Ignoring.INSTANCE), 0, now + deadlineAfter);
-        if (troubles.contains(Trouble.TOO_LARGE) && random.nextInt(8) == 0) {
+        if (faults.contains(Fault.TOO_LARGE) && random.nextInt(8) == 0) {
             tooLarge.add(batch);
         }
         added.add(batch);
@@ -120,7 +120,7 @@ final class LaneSimulation {
     private void send() {
         for (ProducerBatch batch : allToSend()) {
             current.requests.add(new Request(
-                    batch, batch.attempt(), Objects.requireNonNull(batch.identity), batch.sequence, batch.encode()));
+                    batch, batch.attempts, Objects.requireNonNull(batch.identity), batch.sequence, batch.encode()));
         }
     }
 
@@ -132,7 +132,7 @@ final class LaneSimulation {
         return all;
     }
 
-    /** A request reaches the broker, on any connection, also on one that the lane has long given up. */
+    /** A request reaches the broker, on any connection, even one that the lane has abandoned. */
     private void deliver() {
         Connection connection = anyConnection();
         Request request = connection.requests.poll();
@@ -142,10 +142,10 @@ final class LaneSimulation {
         assertThat(request.isIntact()).as("bytes in flight are not modified").isTrue();
         connection.reached = true;
         if (tooLarge.contains(request.batch()) && random.nextBoolean()) {
-            connection.answers.add(ModelBroker.refuse(request, ErrorCode.RECORD_TOO_LARGE));
+            connection.responses.add(ModelBroker.refuse(request, ErrorCode.RECORD_TOO_LARGE));
             return;
         }
-        connection.answers.add(
+        connection.responses.add(
                 switch (random.nextInt(12)) {
                     case 0 -> ModelBroker.refuse(request, ErrorCode.NOT_LEADER);
                     case 1 -> ModelBroker.refuse(request, ErrorCode.BUSY);
@@ -159,20 +159,20 @@ final class LaneSimulation {
                 });
     }
 
-    private void answer() {
+    private void response() {
         Connection connection = anyConnection();
-        if (connection.heard && !connection.answers.isEmpty()) {
-            hear(connection.answers.remove(random.nextInt(connection.answers.size())));
+        if (connection.open && !connection.responses.isEmpty()) {
+            receive(connection.responses.remove(random.nextInt(connection.responses.size())));
         }
     }
 
-    private void hear(Answer answer) {
-        Request request = answer.request();
-        if (answer.failure().isEmpty()) {
-            lane.appended(request.batch(), request.attempt(), answer.baseOffset(), answer.duplicate());
+    private void receive(Response response) {
+        Request request = response.request();
+        if (response.failure().isEmpty()) {
+            lane.appended(request.batch(), request.attempt(), response.baseOffset(), response.duplicate());
         } else {
             Next next = lane.refused(
-                    request.batch(), request.attempt(), answer.failure().get());
+                    request.batch(), request.attempt(), response.failure().get());
             if (next == Next.FIND_LEADER) {
                 current = connect();
             }
@@ -186,28 +186,28 @@ final class LaneSimulation {
     }
 
     private void loseConnection() {
-        current.heard = false;
+        current.open = false;
         if (!current.reached && random.nextBoolean()) {
-            // It never came about.
+            // The connection was never established.
             current.requests.clear();
-            lane.loseWire(Failure.of(ErrorCode.UNREACHABLE, "connection refused"));
+            lane.onDisconnect(Failure.of(ErrorCode.UNREACHABLE, "connection refused"));
             current = connect();
             return;
         }
         if (random.nextBoolean()) {
             current.requests.clear();
         }
-        lane.loseWire();
+        lane.onDisconnect();
         current = connect();
     }
 
     private void forget() {
-        // A partition forgets who has been silent for days; by then nothing old is on its way any more.
+        // A producer expires long after its last request, so none of its requests is still in flight.
         connections.forEach(each -> each.requests.clear());
         broker.forgetProducers();
     }
 
-    /** Most often the one in use. */
+    /** A random connection, usually the current one. */
     private Connection anyConnection() {
         return random.nextInt(3) > 0 ? current : connections.get(random.nextInt(connections.size()));
     }
@@ -224,14 +224,14 @@ final class LaneSimulation {
             giveIdentity();
             send();
             for (Request request = current.requests.poll(); request != null; request = current.requests.poll()) {
-                current.answers.add(broker.append(request));
+                current.responses.add(broker.append(request));
             }
-            for (Answer answer : List.copyOf(current.answers)) {
-                current.answers.remove(answer);
-                hear(answer);
+            for (Response response : List.copyOf(current.responses)) {
+                current.responses.remove(response);
+                receive(response);
             }
         }
-        // The last of what was lost on the way arrives.
+        // The remaining delayed requests arrive.
         connections.forEach(each -> each.requests.forEach(request -> {
             assertThat(request.isIntact())
                     .as("bytes in flight are not modified")
@@ -261,12 +261,12 @@ final class LaneSimulation {
                 assertThat(broker.log()).as("certainly not appended").doesNotContain(batch);
             }
         }
-        if (troubles.isEmpty()) {
+        if (faults.isEmpty()) {
             assertThat(acknowledged).as("nothing fails without a reason").hasSameSizeAs(added);
         }
     }
 
-    /** What is given back is written to at once. */
+    /** Overwrites each array when it is released, to expose a use after release. */
     private enum Poisoned implements ByteArrays {
         ARRAYS;
 
@@ -276,7 +276,7 @@ final class LaneSimulation {
         }
 
         @Override
-        public void giveBack(byte[] array) {
+        public void release(byte[] array) {
             Arrays.fill(array, (byte) -1);
         }
     }

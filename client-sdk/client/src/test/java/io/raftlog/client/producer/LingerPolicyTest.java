@@ -14,38 +14,38 @@ class LingerPolicyTest {
     private static final int BATCH_BYTES = 1_000;
 
     private final PartitionLane lane = new PartitionLane("orders/0", 4, settled -> {});
-    private final LingerPolicy gathering = new LingerPolicy(0, NEVER);
+    private final LingerPolicy policy = new LingerPolicy(0, NEVER);
 
     @Test
-    void aRecordLeavesAtOnceWhereNothingIsUnderWay() {
-        assertThat(gathering.dueNanos(lane)).isZero();
+    void aRecordIsDueImmediatelyIfNothingIsInFlight() {
+        assertThat(policy.dueNanos(lane)).isZero();
     }
 
     @Test
-    void recordsWaitForWhatIsUnansweredButNotForEver() {
-        ProducerBatch unanswered = send();
+    void recordsLingerBrieflyWhileABatchIsInFlight() {
+        ProducerBatch inFlight = send();
 
-        assertThat(gathering.dueNanos(lane)).isEqualTo(LingerPolicy.LONGEST_NANOS);
-        lane.appended(unanswered, 1, 0, false);
-        assertThat(gathering.dueNanos(lane)).isZero();
+        assertThat(policy.dueNanos(lane)).isEqualTo(LingerPolicy.MAX_IN_FLIGHT_LINGER_NANOS);
+        lane.appended(inFlight, 1, 0, false);
+        assertThat(policy.dueNanos(lane)).isZero();
     }
 
     @Test
-    void whoWantsToWaitLongerWaitsLonger() {
-        LingerPolicy patient = new LingerPolicy(2 * LingerPolicy.LONGEST_NANOS, NEVER);
+    void aLongerConfiguredLingerApplies() {
+        LingerPolicy longLinger = new LingerPolicy(2 * LingerPolicy.MAX_IN_FLIGHT_LINGER_NANOS, NEVER);
 
-        assertThat(patient.dueNanos(lane)).isEqualTo(2 * LingerPolicy.LONGEST_NANOS);
+        assertThat(longLinger.dueNanos(lane)).isEqualTo(2 * LingerPolicy.MAX_IN_FLIGHT_LINGER_NANOS);
         send();
-        assertThat(patient.dueNanos(lane)).isEqualTo(2 * LingerPolicy.LONGEST_NANOS);
+        assertThat(longLinger.dueNanos(lane)).isEqualTo(2 * LingerPolicy.MAX_IN_FLIGHT_LINGER_NANOS);
     }
 
     @Test
-    void nothingLeavesToWaitInAFullLane() {
+    void nothingIsDueWhileTheLaneIsFull() {
         for (int i = 0; i < 4; i++) {
             send();
         }
 
-        assertThat(gathering.dueNanos(lane)).isEqualTo(NEVER);
+        assertThat(policy.dueNanos(lane)).isEqualTo(NEVER);
     }
 
     private ProducerBatch send() {

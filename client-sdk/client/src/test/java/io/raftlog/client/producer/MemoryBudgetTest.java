@@ -1,7 +1,7 @@
 package io.raftlog.client.producer;
 
+import static io.raftlog.client.fake.Conditions.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ class MemoryBudgetTest {
     private static final long LONG = Duration.ofSeconds(20).toNanos();
 
     @Test
-    void whatIsTakenIsMissingUntilItIsReleased() throws InterruptedException {
+    void reservedBytesAreUnavailableUntilReleased() throws InterruptedException {
         MemoryBudget budget = new MemoryBudget(100);
 
         assertThat(budget.tryReserve(60)).isTrue();
@@ -31,7 +31,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void whoWaitsIsNotOvertaken() throws InterruptedException {
+    void aWaitingThreadIsNotOvertaken() throws InterruptedException {
         MemoryBudget budget = new MemoryBudget(100);
         budget.tryReserve(90);
         AtomicBoolean got = new AtomicBoolean();
@@ -50,7 +50,7 @@ class MemoryBudgetTest {
     void underContentionTheBoundHoldsAndNoThreadWaitsForEver() throws InterruptedException {
         MemoryBudget budget = new MemoryBudget(1_000);
         AtomicLong held = new AtomicLong();
-        AtomicLong most = new AtomicLong();
+        AtomicLong peak = new AtomicLong();
         AtomicInteger done = new AtomicInteger();
         List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
@@ -59,7 +59,7 @@ class MemoryBudgetTest {
                 for (int round = 0; round < 2_000; round++) {
                     int bytes = 1 + random.nextInt(600);
                     if (budget.reserve(bytes, LONG)) {
-                        most.accumulateAndGet(held.addAndGet(bytes), Math::max);
+                        peak.accumulateAndGet(held.addAndGet(bytes), Math::max);
                         held.addAndGet(-bytes);
                         budget.release(bytes);
                         done.incrementAndGet();
@@ -72,7 +72,7 @@ class MemoryBudgetTest {
         }
 
         assertThat(done).hasValue(16_000);
-        assertThat(most.get()).isLessThanOrEqualTo(1_000);
+        assertThat(peak.get()).isLessThanOrEqualTo(1_000);
         assertThat(budget.used()).isZero();
     }
 

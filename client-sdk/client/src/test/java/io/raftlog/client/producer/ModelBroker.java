@@ -14,11 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** As dumb a partition as can check sequences: a list of what was appended, and each producer's last five batches. */
+/** The simplest partition that checks sequences: a list of what was appended, and each producer's last five batches. */
 final class ModelBroker {
     private static final int REMEMBERED = 5;
 
-    /** A batch as it travels: what it was stamped with when it was sent. */
+    /** A batch in flight, with the identity and sequence that it was sent with. */
     record Request(ProducerBatch batch, int attempt, ProducerIdentity identity, int sequence, ByteBuffer bytes) {
         /** Whether the bytes, which are the producer's own, are still those that were sent. */
         boolean isIntact() {
@@ -34,8 +34,8 @@ final class ModelBroker {
         }
     }
 
-    /** What is answered to one request. */
-    record Answer(Request request, Optional<Failure> failure, long baseOffset, boolean duplicate) {}
+    /** The response to one request. */
+    record Response(Request request, Optional<Failure> failure, long baseOffset, boolean duplicate) {}
 
     private record Remembered(int sequence, int count, long offset) {}
 
@@ -51,7 +51,7 @@ final class ModelBroker {
         producers.clear();
     }
 
-    Answer append(Request request) {
+    Response append(Request request) {
         Deque<Remembered> known = producers.get(request.identity);
         if (known == null && request.sequence != 0) {
             return refuse(request, ErrorCode.UNKNOWN_PRODUCER);
@@ -59,7 +59,7 @@ final class ModelBroker {
         if (known != null) {
             for (Remembered earlier : known) {
                 if (earlier.sequence == request.sequence) {
-                    return new Answer(request, Optional.empty(), earlier.offset, true);
+                    return new Response(request, Optional.empty(), earlier.offset, true);
                 }
             }
             Remembered last = known.getLast();
@@ -79,10 +79,10 @@ final class ModelBroker {
         log.add(request.batch);
         long offset = nextOffset;
         nextOffset += request.batch.count();
-        return new Answer(request, Optional.empty(), offset, false);
+        return new Response(request, Optional.empty(), offset, false);
     }
 
-    static Answer refuse(Request request, ErrorCode code) {
-        return new Answer(request, Optional.of(Failure.of(code, "by the model")), -1, false);
+    static Response refuse(Request request, ErrorCode code) {
+        return new Response(request, Optional.of(Failure.of(code, "by the model")), -1, false);
     }
 }

@@ -24,7 +24,7 @@ class PartitionBufferTest {
     private final PartitionBuffer buffer =
             new PartitionBuffer(CompressionCodec.NONE, BATCH_BYTES, ByteArrays.FROM_HEAP, 1_000);
 
-    /** The one who takes batches may look for closed ones, find none, and come back when the next is full already. */
+    /** The sender may find no closed batch, and close the open one only after another has filled up. */
     @Test
     void aBatchThatIsClosedEarlyComesAfterThoseThatWereFullBefore() {
         assertThat(buffer.takeClosed()).isNull();
@@ -36,7 +36,7 @@ class PartitionBufferTest {
     }
 
     @Test
-    void theSameHoldsForOneThatIsClosedBecauseItIsOldEnough() {
+    void aBatchThatIsClosedByAgeComesAfterFullOnes() {
         int first = fill(5);
 
         assertThat(buffer.closeOpen(10, 14)).isFalse();
@@ -47,7 +47,7 @@ class PartitionBufferTest {
     }
 
     @Test
-    void batchesAreAsLargeAsWasSaidLast() {
+    void aNewBatchSizeAppliesToTheNextBatch() {
         int before = fill(0);
         buffer.closeOpen();
 
@@ -56,7 +56,7 @@ class PartitionBufferTest {
         assertThat(fill(0)).isLessThan(before);
     }
 
-    /** Adds records until one is the first of another batch; says how many the one before has. */
+    /** Adds records until one is the first of another batch; returns the size of the full one. */
     private int fill(long nowNanos) {
         for (int i = 0; ; i++) {
             Added added = buffer.add(0, null, ByteBuffer.allocate(10), List.of(), NO_CALLBACK, 1, nowNanos);

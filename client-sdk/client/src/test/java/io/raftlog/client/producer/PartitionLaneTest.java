@@ -20,8 +20,9 @@ class PartitionLaneTest {
     private static final ProducerIdentity FIRST = new ProducerIdentity(1, (short) 0);
     private static final ProducerIdentity SECOND = new ProducerIdentity(2, (short) 0);
 
-    private final List<ProducerBatch> settled = new ArrayList<>();
     private static final int MAX_BYTES = 1 << 20;
+
+    private final List<ProducerBatch> settled = new ArrayList<>();
 
     private final PartitionLane lane = new PartitionLane("orders/0", 3, settled::add);
     private final List<ProducerBatch> batches = new ArrayList<>();
@@ -35,7 +36,7 @@ class PartitionLaneTest {
     }
 
     @Test
-    void theFirstBatchFindsOutWhoLeadsBeforeOthersFollow() {
+    void onlyOneBatchIsInFlightUntilTheLeaderIsConfirmed() {
         lane.begin(FIRST);
         add(3);
 
@@ -46,7 +47,7 @@ class PartitionLaneTest {
     }
 
     @Test
-    void laterAnswersWaitForEarlierOnes() {
+    void batchesAreSettledInOrder() {
         pipeline();
 
         appended(2, 12);
@@ -57,31 +58,31 @@ class PartitionLaneTest {
     }
 
     @Test
-    void afterALostConnectionEverythingUnansweredIsSentAgainInOrder() {
+    void afterADisconnectBatchesInFlightAreResentInOrder() {
         pipeline();
 
-        lane.loseWire();
+        lane.onDisconnect();
 
         assertThat(sent()).containsExactly(batches.get(1));
         appended(1, 11);
         assertThat(sent()).containsExactly(batches.get(2));
         assertThat(batches.get(2).sequence).isEqualTo(4);
-        assertThat(batches.get(2).attempt()).isEqualTo(2);
+        assertThat(batches.get(2).attempts).isEqualTo(2);
     }
 
     @Test
-    void aBatchRefusedOutOfTurnIsSentAgainBehindTheOneBeforeIt() {
+    void aBatchRefusedOutOfOrderIsResentAfterItsPredecessor() {
         pipeline();
 
         assertThat(refused(1, ErrorCode.BUSY)).isEqualTo(Next.PAUSE);
         assertThat(sent()).isEmpty();
-        assertThat(refused(2, ErrorCode.OUT_OF_ORDER_SEQUENCE)).isEqualTo(Next.GO_ON);
+        assertThat(refused(2, ErrorCode.OUT_OF_ORDER_SEQUENCE)).isEqualTo(Next.CONTINUE);
 
         assertThat(sent()).containsExactly(batches.get(1), batches.get(2));
     }
 
     @Test
-    void aRefusalForGoodFreesItsSequence() {
+    void aFatalRefusalFreesItsSequence() {
         lane.begin(FIRST);
         add(2);
         sent();
@@ -95,7 +96,7 @@ class PartitionLaneTest {
     }
 
     @Test
-    void whatFollowsAFinalRefusalGetsANewIdentity() {
+    void batchesAfterAFatalRefusalGetANewIdentity() {
         pipeline();
 
         refused(1, ErrorCode.RECORD_TOO_LARGE);
@@ -108,9 +109,9 @@ class PartitionLaneTest {
     }
 
     @Test
-    void theAnswerToAnAttemptThatWasGivenUpStillCounts() {
+    void theResponseToAnAbandonedAttemptStillCounts() {
         pipeline();
-        lane.loseWire();
+        lane.onDisconnect();
         sent();
 
         lane.appended(batches.get(1), 1, 11, false);
@@ -122,17 +123,17 @@ class PartitionLaneTest {
     void aRefusalOfEveryAttemptLeavesNoDoubt() {
         pipeline();
         assertThat(refused(1, ErrorCode.NOT_LEADER)).isEqualTo(Next.FIND_LEADER);
-        assertThat(batches.get(2).isDoubtful()).isTrue();
+        assertThat(batches.get(2).isInDoubt()).isTrue();
 
         refused(2, ErrorCode.NOT_LEADER);
 
-        assertThat(batches.get(2).isDoubtful()).isFalse();
+        assertThat(batches.get(2).isInDoubt()).isFalse();
     }
 
     @Test
-    void whatMayHaveBeenSentExpiresAsUnknownAndWhatWasNotAsNotSent() {
+    void aBatchInDoubtExpiresAsUnknownAndAnUnsentOneAsNotSent() {
         pipeline();
-        lane.loseWire();
+        lane.onDisconnect();
         add(1);
 
         lane.expire(Long.MAX_VALUE / 2);
@@ -145,7 +146,7 @@ class PartitionLaneTest {
     }
 
     @Test
-    void whatWasRefusedForWantOfSpaceSaysSoThoughOtherNodesOnlyDoNotLead() {
+    void notLeaderDoesNotHideStorageFull() {
         lane.begin(FIRST);
         add(1);
         sent();
@@ -161,20 +162,22 @@ class PartitionLaneTest {
         assertThat(failure(0).refusal().hint()).isEqualTo("free space");
     }
 
-    /** A partition may have forgotten the producer by then, and would take its first batch for one of a new producer. */
+    /**
+     * A partition may have forgotten the producer by then, and would take its first batch for one of a new producer.
+     */
     @Test
-    void whatIsInDoubtIsNotSentAgainOnceItMayBeForgotten() {
+    void aBatchInDoubtIsNotResentOnceItsProducerMayHaveExpired() {
         long deadline = Duration.ofDays(1).toNanos();
         long remembered = Sequences.REMEMBERED_FOR.toNanos();
         lane.begin(FIRST);
         add(1, deadline);
         sent();
         batches.get(0).sentAt(0);
-        lane.loseWire();
+        lane.onDisconnect();
         lane.expire(remembered / 2);
         assertThat(sent()).containsExactly(batches.get(0));
         batches.get(0).sentAt(remembered / 2);
-        lane.loseWire();
+        lane.onDisconnect();
 
         lane.expire(remembered);
 
@@ -183,7 +186,7 @@ class PartitionLaneTest {
     }
 
     @Test
-    void whatIsNotInDoubtIsTriedUntilItsDeadline() {
+    void aBatchThatIsNotInDoubtIsRetriedUntilItsDeadline() {
         lane.begin(FIRST);
         add(1, Duration.ofDays(1).toNanos());
         sent();
@@ -196,7 +199,7 @@ class PartitionLaneTest {
     }
 
     @Test
-    void behindAnUnknownOutcomeOthersGoOnUnderAnotherIdentity() {
+    void batchesAfterAnUnknownOutcomeGetANewIdentity() {
         pipeline();
         refused(1, ErrorCode.DUPLICATE_TOO_OLD);
         add(1);
@@ -211,11 +214,11 @@ class PartitionLaneTest {
     }
 
     @Test
-    void whatIsRefusedForWantOfABatchThatWasGivenUpIsSaidToFollowThatOne() {
+    void aBatchRefusedAfterAnAbandonedOneNamesThatAsTheCause() {
         pipeline();
-        lane.loseWire();
+        lane.onDisconnect();
         sent();
-        lane.refused(batches.get(1), batches.get(1).attempt(), Failure.of(ErrorCode.DUPLICATE_TOO_OLD, "too old"));
+        lane.refused(batches.get(1), batches.get(1).attempts, Failure.of(ErrorCode.DUPLICATE_TOO_OLD, "too old"));
         sent();
 
         refused(2, ErrorCode.OUT_OF_ORDER_SEQUENCE);
@@ -232,7 +235,7 @@ class PartitionLaneTest {
         assertThat(lane.needsIdentity()).isTrue();
         lane.begin(SECOND);
         sent();
-        lane.loseWire();
+        lane.onDisconnect();
         sent();
 
         lane.refused(batches.get(1), 3, Failure.of(ErrorCode.UNKNOWN_PRODUCER, "forgotten again"));
@@ -264,7 +267,7 @@ class PartitionLaneTest {
     }
 
     @Test
-    void halfOfWhatMayBeUnansweredGoesTogetherAndTheOtherHalfWhenAsMuchIsAnswered() {
+    void aRequestCarriesHalfOfTheInFlightLimit() {
         PartitionLane wide = new PartitionLane("orders/0", 8, settled::add);
         List<ProducerBatch> all = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
@@ -293,7 +296,7 @@ class PartitionLaneTest {
     }
 
     @Test
-    void whatGoesTogetherIsNoMoreThanTheBytesAllowButAlwaysOne() {
+    void aRequestRespectsItsByteLimitButCarriesAtLeastOneBatch() {
         PartitionLane wide = new PartitionLane("orders/0", 8, settled::add);
         for (int i = 0; i < 3; i++) {
             wide.add(new ProducerBatch(
@@ -313,7 +316,7 @@ class PartitionLaneTest {
         for (List<ProducerBatch> next = lane.nextToSend(MAX_BYTES);
                 !next.isEmpty();
                 next = lane.nextToSend(MAX_BYTES)) {
-            assertThat(next).allMatch(batch -> batch.status == Status.ON_WIRE);
+            assertThat(next).allMatch(batch -> batch.status == Status.IN_FLIGHT);
             sent.addAll(next);
         }
         return sent;
@@ -321,12 +324,12 @@ class PartitionLaneTest {
 
     private void appended(int index, long baseOffset) {
         ProducerBatch batch = batches.get(index);
-        lane.appended(batch, batch.attempt(), baseOffset, false);
+        lane.appended(batch, batch.attempts, baseOffset, false);
     }
 
     private Next refused(int index, ErrorCode code) {
         ProducerBatch batch = batches.get(index);
-        return lane.refused(batch, batch.attempt(), Failure.of(code, "in a test"));
+        return lane.refused(batch, batch.attempts, Failure.of(code, "in a test"));
     }
 
     private Failure failure(int index) {

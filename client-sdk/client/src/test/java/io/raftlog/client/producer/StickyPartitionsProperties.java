@@ -10,9 +10,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
 class StickyPartitionsProperties {
-    /** Together: no partition is ever ahead of another by more than one turn, which is eight batches. */
+    /** So no partition is ever ahead of another by more than one round of eight batches. */
     @Property
-    void allGetTheirTurnBeforeAnyGetsASecondOneAndNoneGetsMoreThanEightBatchesInIt(
+    void partitionsAreUsedRoundRobinForAtMostEightBatchesEach(
             @ForAll @IntRange(min = 2, max = 20) int partitions, @ForAll long seed) {
         StickyPartitions sticky = new StickyPartitions();
         CachedTopic topic = StickyPartitionsTest.topic(partitions);
@@ -35,7 +35,7 @@ class StickyPartitionsProperties {
             }
             int next = sticky.partition(topic, now);
             if (next == current) {
-                assertThat(fullBatches).isLessThan(StickyPartitions.MOST_FULL_BATCHES);
+                assertThat(fullBatches).isLessThan(StickyPartitions.MAX_FULL_BATCHES);
             } else {
                 current = next;
                 turns[current]++;

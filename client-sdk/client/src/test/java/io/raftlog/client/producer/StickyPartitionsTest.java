@@ -17,18 +17,18 @@ class StickyPartitionsTest {
     private final StickyPartitions sticky = new StickyPartitions();
 
     @Test
-    void recordsThatFollowOneAnotherStayTogetherForAMoment() {
+    void consecutiveRecordsStickToOnePartition() {
         CachedTopic topic = topic(4);
         int first = sticky.partition(topic, 0);
 
-        sticky.mayLeave(topic, first, StickyPartitions.LONGEST_STAY_NANOS - 1);
+        sticky.mayLeave(topic, first, StickyPartitions.MAX_STAY_NANOS - 1);
         assertThat(sticky.partition(topic, 0)).isEqualTo(first);
-        sticky.mayLeave(topic, first, StickyPartitions.LONGEST_STAY_NANOS);
+        sticky.mayLeave(topic, first, StickyPartitions.MAX_STAY_NANOS);
         assertThat(sticky.partition(topic, 0)).isNotEqualTo(first);
     }
 
     @Test
-    void nobodyStaysWhereNothingIsGained() {
+    void leavingSwitchesThePartitionImmediately() {
         CachedTopic topic = topic(2);
         int first = sticky.partition(topic, 0);
 
@@ -39,7 +39,7 @@ class StickyPartitionsTest {
     }
 
     @Test
-    void aFullBatchIsTheLastOneUnlessMuchIsWaiting() {
+    void aFullBatchSwitchesThePartitionUnlessThereIsABacklog() {
         CachedTopic topic = topic(4);
         int first = sticky.partition(topic, 0);
 

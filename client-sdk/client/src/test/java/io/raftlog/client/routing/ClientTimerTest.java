@@ -15,14 +15,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** What waits for the client's timer when the client is closed comes to an end too. */
+/** Closing the timer completes everything that waits for it. */
 class ClientTimerTest {
     private static final Duration NEVER = Duration.ofHours(1);
 
-    private final ClientTimer timer = new ClientTimer("timer");
+    private final ClientTimer timer = new ClientTimer("timer", ClientClock.SYSTEM);
 
     @Test
-    void ofATaskAndWhatStandsForItExactlyOneRuns() throws Exception {
+    void eitherATaskOrItsReplacementRunsExactlyOnce() throws Exception {
         int tasks = 20_000;
         AtomicInteger[] runs = new AtomicInteger[tasks];
         CountDownLatch begun = new CountDownLatch(1);
@@ -54,34 +54,34 @@ class ClientTimerTest {
     @Test
     void aRetryThatWaitsWhenTheTimerIsClosedFailsAsItsLastAttemptDid() {
         Failure failure = Failure.of(ErrorCode.NOT_LEADER, "another node leads");
-        CompletableFuture<String> answer = Retry.untilDeadline(
+        CompletableFuture<String> response = Retry.untilDeadline(
                 GroupsGrpc.getCommitOffsetsMethod(),
                 System.nanoTime() + NEVER.toNanos(),
                 () -> CompletableFuture.failedFuture(new CallFailedException(failure)),
                 any -> true,
                 () -> NEVER.toNanos() / 2,
                 timer);
-        assertThat(answer).isNotDone();
+        assertThat(response).isNotDone();
 
         timer.close();
 
-        assertThat(answer).isDone();
-        assertThatThrownBy(answer::join)
+        assertThat(response).isDone();
+        assertThatThrownBy(response::join)
                 .isInstanceOf(CompletionException.class)
                 .hasMessageContaining("another node leads");
     }
 
     @Test
-    void aQuestionCanBeAskedWhenTheTimerIsClosed() {
+    void aHedgedCallCompletesAfterTheTimerIsClosed() {
         CompletableFuture<String> call = new CompletableFuture<>();
         timer.close();
-        CompletableFuture<String> answer =
-                HedgedCall.firstAnswer(List.of(new NodeAddress("a", 1)), node -> call, timer);
+        CompletableFuture<String> response =
+                HedgedCall.firstResponse(List.of(new NodeAddress("a", 1)), node -> call, timer);
 
         call.completeExceptionally(
                 new CallFailedException(Failure.of(ErrorCode.UNREACHABLE, "the connection is closed")));
 
-        assertThatThrownBy(answer::join).hasMessageContaining("the connection is closed");
+        assertThatThrownBy(response::join).hasMessageContaining("the connection is closed");
     }
 
     private static void awaitUninterrupted(CountDownLatch latch) {

@@ -1,15 +1,13 @@
 package io.raftlog.client.routing;
 
+import static io.raftlog.client.fake.Conditions.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.model.NodeAddress;
-import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class ConnectionsTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
     private static final NodeAddress USED = new NodeAddress("127.0.0.1", 9401);
     private static final NodeAddress UNUSED = new NodeAddress("127.0.0.1", 9402);
 
@@ -21,7 +19,7 @@ class ConnectionsTest {
     }
 
     @Test
-    void whateverAddressesAreMadeUpOnlySoManyConnectionsAreKept() {
+    void theNumberOfConnectionsIsBounded() {
         NodeConnection used = connections.to(USED);
         NodeConnection unused = connections.to(UNUSED);
 
@@ -30,7 +28,7 @@ class ConnectionsTest {
             connections.to(USED);
         }
 
-        await().atMost(SOON).until(() -> connections.count() <= 64);
+        await().until(() -> connections.count() <= 64);
         assertThat(unused.isClosed()).isTrue();
         assertThat(used.isClosed()).isFalse();
         assertThat(connections.to(USED)).isSameAs(used);

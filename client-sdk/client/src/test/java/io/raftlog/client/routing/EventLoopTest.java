@@ -7,10 +7,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class EventLoopTest {
-    private final EventLoop loop = new EventLoop("test");
+    private final EventLoop loop = new EventLoop("test", ClientClock.SYSTEM);
 
     @Test
-    void whateverATaskThrowsTheNextOneRuns() throws InterruptedException {
+    void anErrorInATaskDoesNotStopTheLoop() throws InterruptedException {
         CountDownLatch ran = new CountDownLatch(1);
 
         loop.execute(() -> {

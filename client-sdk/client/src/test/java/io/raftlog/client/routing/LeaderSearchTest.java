@@ -38,12 +38,12 @@ class LeaderSearchTest {
     private final LeaderSearch search = new LeaderSearch(PARTITION, leaders, () -> view, new Random(1));
 
     @Test
-    void withoutAnyNewsItBeginsWithAReplica() {
+    void withoutAHintTheFirstReplicaIsTried() {
         assertThat(search.target()).contains(A);
     }
 
     @Test
-    void itGoesWhereTheNewestHintPoints() {
+    void theNewestHintIsFollowed() {
         leaders.adopt(PARTITION, hint(B, 5));
 
         assertThat(search.target()).contains(B);
@@ -53,9 +53,9 @@ class LeaderSearchTest {
     void aNewerHintIsFollowedAtOnce() {
         leaders.adopt(PARTITION, hint(A, 5));
 
-        long pause = search.failed(A, Optional.of(hint(C, 6)));
+        long backoff = search.failed(A, Optional.of(hint(C, 6)));
 
-        assertThat(pause).isZero();
+        assertThat(backoff).isZero();
         assertThat(search.target()).contains(C);
     }
 
@@ -69,38 +69,38 @@ class LeaderSearchTest {
     }
 
     @Test
-    void whenTheLeaderFailsTheOtherReplicasAreAskedInTurnWithGrowingPauses() {
+    void afterTheLeaderFailsTheOtherReplicasAreTriedWithBackoff() {
         leaders.adopt(PARTITION, hint(A, 5));
-        Set<NodeAddress> asked = new HashSet<>();
+        Set<NodeAddress> tried = new HashSet<>();
         NodeAddress failed = A;
         long first = search.failed(failed, Optional.empty());
-        long pause = 0;
+        long backoff = 0;
         for (int i = 0; i < 8; i++) {
             NodeAddress next = search.target().orElseThrow();
             assertThat(next).isNotEqualTo(failed);
-            asked.add(next);
+            tried.add(next);
             failed = next;
-            pause = search.failed(failed, Optional.empty());
+            backoff = search.failed(failed, Optional.empty());
         }
 
         assertThat(first).isZero();
-        assertThat(asked).containsExactlyInAnyOrder(B, C);
-        assertThat(Duration.ofNanos(pause)).isBetween(Duration.ofMillis(30), Duration.ofMillis(50));
+        assertThat(tried).containsExactlyInAnyOrder(B, C);
+        assertThat(Duration.ofNanos(backoff)).isBetween(Duration.ofMillis(30), Duration.ofMillis(50));
     }
 
     @Test
-    void aLongSearchSlowsDownAndAsksTheFailedLeaderAsWell() {
+    void aLongSearchBacksOffFurtherAndIncludesTheFailedLeader() {
         leaders.adopt(PARTITION, hint(A, 5));
-        Set<NodeAddress> asked = new HashSet<>();
-        long pause = search.failed(A, Optional.empty());
+        Set<NodeAddress> tried = new HashSet<>();
+        long backoff = search.failed(A, Optional.empty());
         for (int i = 0; i < 40; i++) {
             NodeAddress next = search.target().orElseThrow();
-            asked.add(next);
-            pause = search.failed(next, Optional.empty());
+            tried.add(next);
+            backoff = search.failed(next, Optional.empty());
         }
 
-        assertThat(asked).containsExactlyInAnyOrder(A, B, C);
-        assertThat(Duration.ofNanos(pause)).isBetween(Duration.ofMillis(150), Duration.ofMillis(250));
+        assertThat(tried).containsExactlyInAnyOrder(A, B, C);
+        assertThat(Duration.ofNanos(backoff)).isBetween(Duration.ofMillis(150), Duration.ofMillis(250));
     }
 
     @Test
@@ -109,14 +109,14 @@ class LeaderSearchTest {
         search.failed(A, Optional.empty());
         NodeAddress other = search.target().orElseThrow();
 
-        long pause = search.failed(other, Optional.of(hint(A, 5)));
+        long backoff = search.failed(other, Optional.of(hint(A, 5)));
 
-        assertThat(pause).isPositive();
+        assertThat(backoff).isPositive();
         assertThat(search.target()).contains(A);
     }
 
     @Test
-    void newsFromElsewhereEndTheSearch() {
+    void aHintFromAnotherSourceEndsTheSearch() {
         leaders.adopt(PARTITION, hint(A, 5));
         search.failed(A, Optional.empty());
 

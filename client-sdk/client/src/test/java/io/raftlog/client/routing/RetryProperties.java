@@ -58,7 +58,7 @@ class RetryProperties {
 
     private static Failure failureAfter(MethodDescriptor<?, ?> method, List<Failure> attempts) {
         Iterator<Failure> next = attempts.iterator();
-        try (ClientTimer timer = new ClientTimer("retry")) {
+        try (ClientTimer timer = new ClientTimer("retry", ClientClock.SYSTEM)) {
             return Retry.untilDeadline(
                             method,
                             System.nanoTime() + Duration.ofDays(1).toNanos(),

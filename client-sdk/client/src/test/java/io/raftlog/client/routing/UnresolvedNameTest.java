@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A node told clients to come to a name that means nothing on this machine. */
+/** A node advertises a name that this machine cannot resolve. */
 @Timeout(120)
 class UnresolvedNameTest {
     private static final NodeAddress NOWHERE = new NodeAddress("nosuchhost.invalid", 9401);
@@ -52,7 +52,7 @@ class UnresolvedNameTest {
     }
 
     @Test
-    void theCallerIsToldSoAndTheProgramsLogIsLeftAlone() {
+    void theCallFailsWithTheReasonAndNothingIsLogged() {
         for (int attempt = 0; attempt < 3; attempt++) {
             Failure failure = CallFailedException.failureOf(catchThrowable(() -> connection
                     .call(

@@ -53,7 +53,7 @@ final class ClusterCleanup implements AutoCloseable {
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start());
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot start the shell that watches over the nodes", e);
+            throw new UncheckedIOException("cannot start the shell that cleans up the nodes", e);
         }
     }
 
@@ -63,7 +63,7 @@ final class ClusterCleanup implements AutoCloseable {
         try {
             shell.getOutputStream().close();
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot let go of the shell that watches over the nodes", e);
+            throw new UncheckedIOException("cannot release the shell that cleans up the nodes", e);
         }
     }
 }

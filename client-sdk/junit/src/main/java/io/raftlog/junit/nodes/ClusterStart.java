@@ -14,10 +14,10 @@ import java.util.OptionalLong;
  * Starts a cluster in a new temporary directory.
  *
  * @param network the links between the nodes, proxied by this JVM so that they can be cut
- * @param watch stops the nodes if this JVM ends before them
+ * @param cleanup stops the nodes if this JVM ends before them
  */
-record ClusterStart(LocalCluster cluster, ProxiedNetwork network, ClusterCleanup watch) {
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+record ClusterStart(LocalCluster cluster, ProxiedNetwork network, ClusterCleanup cleanup) {
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
     /** The memory that a node needs with a few topics; half of it is its heap. */
     static final long NODE_BYTES = 350L << 20;
 
@@ -39,10 +39,11 @@ record ClusterStart(LocalCluster cluster, ProxiedNetwork network, ClusterCleanup
         LocalCluster.Layout layout =
                 LocalCluster.Layout.DEFAULT.withNodes(nodes).withFirstPort(firstPort);
         LocalCluster cluster = LocalCluster.create(Files.createTempDirectory("raftlog-junit-"), layout);
-        ClusterCleanup watch = ClusterCleanup.over(cluster.root());
-        ClusterStart start = new ClusterStart(cluster, ProxiedNetwork.of(cluster, LocalCluster.HOST, firstPort), watch);
+        ClusterCleanup cleanup = ClusterCleanup.over(cluster.root());
+        ClusterStart start =
+                new ClusterStart(cluster, ProxiedNetwork.of(cluster, LocalCluster.HOST, firstPort), cleanup);
         try {
-            cluster.start(PATIENCE, ready -> {});
+            cluster.start(START_TIMEOUT, ready -> {});
             return start;
         } catch (RuntimeException e) {
             start.undo();
@@ -52,7 +53,7 @@ record ClusterStart(LocalCluster cluster, ProxiedNetwork network, ClusterCleanup
 
     /** Stops the nodes and deletes their files. */
     void undo() {
-        try (watch;
+        try (cleanup;
                 network) {
             cluster.destroy();
         }
@@ -68,7 +69,7 @@ record ClusterStart(LocalCluster cluster, ProxiedNetwork network, ClusterCleanup
         }
     }
 
-    /** Empty if the system does not say, as on other systems than Linux. */
+    /** Empty on systems other than Linux. */
     private static OptionalLong availableBytes() {
         if (!Files.isReadable(MEMORY)) {
             return OptionalLong.empty();

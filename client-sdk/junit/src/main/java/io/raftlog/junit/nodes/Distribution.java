@@ -1,5 +1,6 @@
 package io.raftlog.junit.nodes;
 
+import io.raftlog.common.FileTree;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
-import java.util.stream.Stream;
 
 /**
  * The distribution in the artifact {@code raftlog-node}. It is unpacked once, to {@code ~/.cache/raftlog}, or to {@code
@@ -26,7 +26,7 @@ final class Distribution {
 
     private Distribution() {}
 
-    /** The jar of the commands, with all that it needs beside it; empty if the artifact is not on the class path. */
+    /** The main jar, with its libraries beside it; empty if the artifact is not on the class path. */
     static Optional<Path> unpacked() {
         URL mark = Distribution.class.getClassLoader().getResource(MARK);
         try {
@@ -59,7 +59,7 @@ final class Distribution {
         return folder.resolve(main);
     }
 
-    /** Differs between two builds, also of one version. */
+    /** A hash that differs between two builds, even of the same version. */
     private static int contents(List<JarEntry> entries) {
         return entries.stream()
                 .map(entry -> entry.getName() + entry.getCrc())
@@ -74,7 +74,7 @@ final class Distribution {
         return Files.createDirectories(caches.resolve("raftlog"));
     }
 
-    /** Other JVMs see the folder when everything is in it. */
+    /** The folder appears atomically, so that other JVMs never see it incomplete. */
     private static void unpack(JarFile artifact, List<JarEntry> entries, Path folder) throws IOException {
         Path work = Files.createTempDirectory(folder.getParent(), "unpacking-");
         try {
@@ -91,15 +91,7 @@ final class Distribution {
                 throw e;
             }
             // Another JVM was faster.
-            delete(work);
-        }
-    }
-
-    private static void delete(Path folder) throws IOException {
-        try (Stream<Path> files = Files.walk(folder)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
+            FileTree.delete(work);
         }
     }
 }

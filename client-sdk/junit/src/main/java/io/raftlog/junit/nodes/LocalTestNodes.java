@@ -12,7 +12,7 @@ import java.util.Set;
 
 /** Nodes in processes on this machine. */
 public final class LocalTestNodes implements TestNodes {
-    private static final Duration READY = Duration.ofMinutes(1);
+    private static final Duration READY_TIMEOUT = Duration.ofMinutes(1);
 
     private final ClusterStart start;
     private final LocalCluster local;
@@ -23,7 +23,7 @@ public final class LocalTestNodes implements TestNodes {
         this.local = start.cluster();
     }
 
-    /** With the details from the local cluster. */
+    /** A failure with the error code and the advice of the local cluster. */
     static Failure failure(String what, LocalClusterException cause) {
         List<String> lines = new ArrayList<>();
         lines.add(what + ": " + cause.code().label() + " " + cause.getMessage());
@@ -31,11 +31,11 @@ public final class LocalTestNodes implements TestNodes {
         return new Failure(String.join("\n", lines), cause);
     }
 
-    private static void act(String otherwise, Runnable action) {
+    private static void act(String failureMessage, Runnable action) {
         try {
             action.run();
         } catch (LocalClusterException e) {
-            throw failure(otherwise, e);
+            throw failure(failureMessage, e);
         }
     }
 
@@ -66,7 +66,7 @@ public final class LocalTestNodes implements TestNodes {
 
     @Override
     public void restart(int node) {
-        act("cannot restart node " + node, () -> local.restart(node, READY, ready -> {}));
+        act("cannot restart node " + node, () -> local.restart(node, READY_TIMEOUT, ready -> {}));
     }
 
     @Override

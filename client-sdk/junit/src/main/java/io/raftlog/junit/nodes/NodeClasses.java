@@ -8,11 +8,14 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
 
-/** Where the nodes get their classes from. */
+/** Loads the classes of the nodes in isolation from the class path of the tests. */
 public final class NodeClasses {
     private NodeClasses() {}
 
-    /** Starts a cluster with the classes of the artifact {@code raftlog-node}, or, if it is not there, with those of this one. */
+    /**
+     * Starts a cluster with the classes of the artifact {@code raftlog-node}, or, if it is not there, with those of
+     * this one.
+     */
     public static TestNodes start(int nodes) {
         Optional<Path> jar = Distribution.unpacked();
         return jar.isEmpty() ? new LocalTestNodes(nodes) : start(nodes, jar.get());
@@ -22,7 +25,7 @@ public final class NodeClasses {
         Thread thread = Thread.currentThread();
         ClassLoader before = thread.getContextClassLoader();
         try {
-            // Never closed: threads that the nodes' side has started may still need a class.
+            // The loader is never closed, because threads that its classes have started may still load others.
             ClassLoader own = new Loader(new URL[] {
                 jar.toUri().toURL(),
                 NodeClasses.class.getProtectionDomain().getCodeSource().getLocation()
@@ -42,7 +45,7 @@ public final class NodeClasses {
         }
     }
 
-    /** Takes nothing from the class path of the tests but what both sides talk with. */
+    /** Shares only the interface between both sides with the class path of the tests. */
     private static final class Loader extends URLClassLoader {
         private static final Set<String> SHARED = Set.of(TestNodes.class.getName(), TestNodes.Failure.class.getName());
 

@@ -6,13 +6,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes of a cluster, and the network between them. Only types of the JDK are in here: the two sides have different class
- * loaders.
+ * The nodes of a cluster, and the network between them. It uses only types of the JDK, because caller and
+ * implementation have different class loaders.
  *
  * <p>Thread-safe, if only one test uses it at a time. Every method may throw a {@link Failure}.
  */
 public interface TestNodes extends AutoCloseable {
-    /** What was asked for did not happen; the message says why, with the last lines of a node's log if that helps. */
+    /** An operation on the nodes failed. The message says why, with the last lines of a node's log if that helps. */
     final class Failure extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -32,7 +32,7 @@ public interface TestNodes extends AutoCloseable {
 
     void kill(int node);
 
-    /** Returns when it is ready. */
+    /** Returns when the node is ready. */
     void restart(int node);
 
     void pause(int node);
@@ -42,7 +42,7 @@ public interface TestNodes extends AutoCloseable {
     /** Cuts the network between a node and others, both ways. */
     void cut(int node, Set<Integer> others);
 
-    /** Undoes everything. Returns when the processes run; they may not be ready yet. */
+    /** Heals all faults. Returns when the processes run; they may not be ready yet. */
     void heal();
 
     /** Stops the nodes and deletes their files. */

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class ClusterStartTest {
     @Test
-    void tooLittleMemoryIsToldBeforeAnythingIsStarted() {
+    void tooLittleMemoryIsReportedBeforeTheStart() {
         ClusterStart.requireMemory(3, OptionalLong.of(3 * ClusterStart.NODE_BYTES));
         ClusterStart.requireMemory(3, OptionalLong.empty());
 

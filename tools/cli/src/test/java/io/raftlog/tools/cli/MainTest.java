@@ -29,9 +29,8 @@ class MainTest {
         assertThat(run.run("explain", "5001", "-o", "jsonl")).isZero();
 
         assertThat(run.stdout())
-                .isEqualTo(
-                        "{\"code\":\"RL-5001\",\"name\":\"TIMED_OUT\",\"meaning\":\"No answer within the deadline; it"
-                                + " may have been carried out.\",\"retriable\":true,\"outcome\":\"unknown\"}\n");
+                .isEqualTo("{\"code\":\"RL-5001\",\"name\":\"TIMED_OUT\",\"meaning\":\"The request timed out; it"
+                        + " may have taken effect.\",\"retriable\":true,\"outcome\":\"unknown\"}\n");
     }
 
     @Test

@@ -5,6 +5,7 @@ import io.raftlog.client.routing.CachedTopic;
 import io.raftlog.client.routing.CallFailedException;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.Failure;
+import io.raftlog.common.Futures;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.v1.ClusterGrpc;
@@ -20,7 +21,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** Asks every node that holds replicas of a topic how far it has compacted them. */
+/** Collects the compaction progress of a topic from all nodes that hold its replicas. */
 final class CompactionQuery {
     private final ClusterRouter router;
 
@@ -28,50 +29,42 @@ final class CompactionQuery {
         this.router = router;
     }
 
-    CompletableFuture<CompactionReport> ask(CachedTopic topic, boolean withoutDelay) {
+    CompletableFuture<CompactionReport> run(CachedTopic topic, boolean withoutDelay) {
         GetCompactionRequest request = GetCompactionRequest.newBuilder()
                 .setTopicId(ByteStrings.of(topic.id()))
                 .setWithoutDelay(withoutDelay)
                 .build();
         Map<Integer, NodeAddress> addresses = router.metadata().view().nodes();
-        Map<Integer, CompletableFuture<GetCompactionResponse>> asked = new TreeMap<>();
+        Map<Integer, CompletableFuture<GetCompactionResponse>> futures = new TreeMap<>();
         for (PartitionInfo partition : topic.partitions()) {
             for (int node : partition.getReplicasList()) {
                 NodeAddress address = addresses.get(node);
                 if (address != null) {
-                    asked.computeIfAbsent(node, each -> ask(address, request));
+                    futures.computeIfAbsent(
+                            node, each -> router.call(address, ClusterGrpc.getGetCompactionMethod(), request));
                 }
             }
         }
-        return CompletableFuture.allOf(asked.values().toArray(CompletableFuture[]::new))
-                .handle((done, thrown) -> report(asked));
+        return Futures.all(futures.values()).handle((done, thrown) -> report(futures));
     }
 
-    private CompletableFuture<GetCompactionResponse> ask(NodeAddress node, GetCompactionRequest request) {
-        return router.read(
-                node,
-                ClusterGrpc.getGetCompactionMethod(),
-                request,
-                answer -> answer.hasError() ? answer.getError() : null);
-    }
-
-    private static CompactionReport report(Map<Integer, CompletableFuture<GetCompactionResponse>> asked) {
+    private static CompactionReport report(Map<Integer, CompletableFuture<GetCompactionResponse>> futures) {
         List<CompactionReport.Replica> replicas = new ArrayList<>();
-        Map<Integer, String> silent = new TreeMap<>();
-        asked.forEach((node, answer) -> {
+        Map<Integer, String> unreachable = new TreeMap<>();
+        futures.forEach((node, response) -> {
             try {
-                answer.join().getReplicasList().forEach(replica -> replicas.add(replica(node, replica)));
+                response.join().getReplicasList().forEach(replica -> replicas.add(replica(node, replica)));
             } catch (CompletionException e) {
                 Failure failure = CallFailedException.failureOf(e);
-                if (failure.definite() && !failure.code().retriable()) {
+                if (!failure.allowsIdempotentRetry()) {
                     throw new CallFailedException(failure);
                 }
-                silent.put(node, failure.refusal().message());
+                unreachable.put(node, failure.refusal().message());
             }
         });
         replicas.sort(Comparator.comparingInt(CompactionReport.Replica::partition)
                 .thenComparingInt(CompactionReport.Replica::nodeId));
-        return new CompactionReport(replicas, silent);
+        return new CompactionReport(replicas, unreachable);
     }
 
     private static CompactionReport.Replica replica(int node, ReplicaCompaction replica) {

@@ -135,8 +135,8 @@ final class Descriptions {
                 node.getQuarantinedList().stream()
                         .map(replica -> quarantined(replica, view))
                         .toList(),
-                Math.max(1, node.getClusterLevel()),
-                Math.max(1, node.getNewestLevel()),
+                node.getClusterLevel(),
+                node.getNewestLevel(),
                 node.getMaxHeapBytes(),
                 node.getJavaVersion());
     }

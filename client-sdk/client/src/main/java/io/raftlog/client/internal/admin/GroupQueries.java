@@ -7,12 +7,12 @@ import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.admin.GroupRebalance;
 import io.raftlog.client.admin.OffsetReset;
 import io.raftlog.client.routing.CallFailedException;
+import io.raftlog.client.routing.ClientWire;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.Failure;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.DeleteGroupRequest;
 import io.raftlog.protocol.v1.DescribeGroupRequest;
-import io.raftlog.protocol.v1.Error;
 import io.raftlog.protocol.v1.GetGroupHistoryRequest;
 import io.raftlog.protocol.v1.GetGroupLagRequest;
 import io.raftlog.protocol.v1.GetGroupLagResponse;
@@ -25,9 +25,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
-/** Asks the group coordinator about groups, and changes them. */
+/** Describes and changes consumer groups at their coordinator. */
 final class GroupQueries {
     private final ClusterRouter router;
 
@@ -36,63 +35,50 @@ final class GroupQueries {
     }
 
     CompletableFuture<List<GroupListing>> list() {
-        return router.askCoordinator(
-                        GroupsGrpc.getListGroupsMethod(),
-                        ListGroupsRequest.getDefaultInstance(),
-                        answer -> answer.hasError() ? answer.getError() : null,
-                        router.requestTimeout())
-                .thenApply(answer -> answer.getGroupsList().stream()
+        return router.callCoordinator(GroupsGrpc.getListGroupsMethod(), ListGroupsRequest.getDefaultInstance())
+                .thenApply(response -> response.getGroupsList().stream()
                         .map(group -> new GroupListing(
                                 group.getGroupId(), GroupDescriptions.state(group.getState()), group.getMembers()))
                         .toList());
     }
 
     CompletableFuture<GroupDescription> describe(String groupId) {
-        return router.askCoordinator(
+        return router.callCoordinator(
                         GroupsGrpc.getDescribeGroupMethod(),
-                        DescribeGroupRequest.newBuilder().setGroupId(groupId).build(),
-                        answer -> answer.hasError() ? answer.getError() : null,
-                        router.requestTimeout())
-                .thenApply(answer -> GroupDescriptions.group(answer.getGroup()));
+                        DescribeGroupRequest.newBuilder().setGroupId(groupId).build())
+                .thenApply(response -> GroupDescriptions.group(response.getGroup()));
     }
 
     CompletableFuture<GroupLag> lag(String groupId) {
-        return router.askCoordinator(
+        return router.callCoordinator(
                         GroupsGrpc.getGetGroupLagMethod(),
                         GetGroupLagRequest.newBuilder().addGroupIds(groupId).build(),
-                        GroupQueries::refusal,
+                        GroupQueries::checkGroupErrors,
                         router.requestTimeout())
-                .thenApply(answer -> {
-                    if (answer.getGroupsCount() != 1) {
+                .thenApply(response -> {
+                    if (response.getGroupsCount() != 1) {
                         throw new CallFailedException(Failure.of(
-                                ErrorCode.INTERNAL, "asked for one group's lag, got " + answer.getGroupsCount()));
+                                ErrorCode.INTERNAL,
+                                "requested the lag of one group, got " + response.getGroupsCount()));
                     }
-                    return GroupDescriptions.lag(answer.getGroups(0));
+                    return GroupDescriptions.lag(response.getGroups(0));
                 });
     }
 
-    /** A node that is no longer the coordinator says so in the entry of the one group that was asked for. */
-    static @Nullable Error refusal(GetGroupLagResponse answer) {
-        if (answer.hasError()) {
-            return answer.getError();
-        }
-        return answer.getGroupsList().stream()
-                .filter(io.raftlog.protocol.v1.GroupLag::hasError)
-                .map(io.raftlog.protocol.v1.GroupLag::getError)
-                .findFirst()
-                .orElse(null);
+    /** A node that is no longer the coordinator reports that in the entry of the group. */
+    static GetGroupLagResponse checkGroupErrors(GetGroupLagResponse response) {
+        response.getGroupsList().forEach(ClientWire::checkError);
+        return response;
     }
 
     CompletableFuture<List<GroupRebalance>> history(String groupId, int limit) {
-        return router.askCoordinator(
+        return router.callCoordinator(
                         GroupsGrpc.getGetGroupHistoryMethod(),
                         GetGroupHistoryRequest.newBuilder()
                                 .setGroupId(groupId)
                                 .setLimit(limit)
-                                .build(),
-                        answer -> answer.hasError() ? answer.getError() : null,
-                        router.requestTimeout())
-                .thenApply(answer -> answer.getRebalancesList().stream()
+                                .build())
+                .thenApply(response -> response.getRebalancesList().stream()
                         .map(GroupDescriptions::rebalance)
                         .toList());
     }
@@ -117,14 +103,11 @@ final class GroupQueries {
         } else {
             throw new AssertionError(target);
         }
-        return router.changeAtCoordinator(
-                        GroupsGrpc.getResetOffsetsMethod(),
-                        request.build(),
-                        answer -> answer.hasError() ? answer.getError() : null)
-                .thenApply(answer -> new OffsetReset(
+        return router.changeAtCoordinator(GroupsGrpc.getResetOffsetsMethod(), request.build())
+                .thenApply(response -> new OffsetReset(
                         groupId,
-                        answer.getApplied(),
-                        GroupDescriptions.moves(answer.getMovesList()),
+                        response.getApplied(),
+                        GroupDescriptions.moves(response.getMovesList()),
                         Optional.empty()));
     }
 
@@ -134,20 +117,18 @@ final class GroupQueries {
                         UndoResetRequest.newBuilder()
                                 .setGroupId(groupId)
                                 .setApply(mode == ChangeMode.APPLY)
-                                .build(),
-                        answer -> answer.hasError() ? answer.getError() : null)
-                .thenApply(answer -> new OffsetReset(
+                                .build())
+                .thenApply(response -> new OffsetReset(
                         groupId,
-                        answer.getApplied(),
-                        GroupDescriptions.moves(answer.getMovesList()),
-                        Optional.of(Instant.ofEpochMilli(answer.getResetAtMs()))));
+                        response.getApplied(),
+                        GroupDescriptions.moves(response.getMovesList()),
+                        Optional.of(Instant.ofEpochMilli(response.getResetAtMs()))));
     }
 
     CompletableFuture<Void> delete(String groupId) {
         return router.changeAtCoordinator(
                         GroupsGrpc.getDeleteGroupMethod(),
-                        DeleteGroupRequest.newBuilder().setGroupId(groupId).build(),
-                        answer -> answer.hasError() ? answer.getError() : null)
-                .thenAccept(answer -> {});
+                        DeleteGroupRequest.newBuilder().setGroupId(groupId).build())
+                .thenAccept(response -> {});
     }
 }

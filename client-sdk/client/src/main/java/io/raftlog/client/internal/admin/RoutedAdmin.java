@@ -21,23 +21,28 @@ import io.raftlog.client.admin.TransactionListing;
 import io.raftlog.client.routing.CachedCluster;
 import io.raftlog.client.routing.CachedTopic;
 import io.raftlog.client.routing.CallFailedException;
+import io.raftlog.client.routing.ClientWire;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.Failure;
 import io.raftlog.client.routing.Failures;
+import io.raftlog.common.Futures;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.AlterTopicResponse;
+import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.CreateTopicRequest;
 import io.raftlog.protocol.v1.CreateTopicResponse;
 import io.raftlog.protocol.v1.DeleteTopicRequest;
+import io.raftlog.protocol.v1.GetNodeStatusRequest;
 import io.raftlog.protocol.v1.RaiseLevelRequest;
 import io.raftlog.protocol.v1.RaiseLevelResponse;
 import io.raftlog.protocol.v1.TopicInfo;
-import java.util.Collection;
+import io.raftlog.protocol.v1.TrimPartitionRequest;
+import io.raftlog.protocol.v1.TrimPartitionResponse;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -51,14 +56,14 @@ import java.util.stream.Stream;
 /** Sends admin calls through a {@link ClusterRouter}. */
 public final class RoutedAdmin implements Admin {
     private final ClusterRouter router;
-    private final StatusQuery statuses;
+
     private final GroupQueries groups;
     private final TransactionQueries transactions;
     private final Executor callbacks;
 
     public RoutedAdmin(ClusterRouter router, Executor callbacks) {
         this.router = router;
-        this.statuses = new StatusQuery(router);
+
         this.groups = new GroupQueries(router);
         this.transactions = new TransactionQueries(router);
         this.callbacks = callbacks;
@@ -73,10 +78,7 @@ public final class RoutedAdmin implements Admin {
                 .putAllConfigs(topic.configs())
                 .setDryRun(mode == ChangeMode.DRY_RUN)
                 .build();
-        return forApplications(router.change(
-                        ClusterGrpc.getCreateTopicMethod(),
-                        request,
-                        answer -> answer.hasError() ? answer.getError() : null)
+        return forApplications(router.change(ClusterGrpc.getCreateTopicMethod(), request)
                 .thenApply(CreateTopicResponse::getTopic)
                 .thenApply(created -> changed(created, mode)));
     }
@@ -91,10 +93,7 @@ public final class RoutedAdmin implements Admin {
                 .setAcceptKeyOrderBreak(change.acceptKeyOrderBreak())
                 .setDryRun(mode == ChangeMode.DRY_RUN)
                 .build();
-        return forApplications(router.change(
-                        ClusterGrpc.getAlterTopicMethod(),
-                        request,
-                        answer -> answer.hasError() ? answer.getError() : null)
+        return forApplications(router.change(ClusterGrpc.getAlterTopicMethod(), request)
                 .thenApply(AlterTopicResponse::getTopic)
                 .thenApply(altered -> changed(altered, mode)));
     }
@@ -105,11 +104,8 @@ public final class RoutedAdmin implements Admin {
                 .setName(name)
                 .setDryRun(mode == ChangeMode.DRY_RUN)
                 .build();
-        return forApplications(router.change(
-                        ClusterGrpc.getDeleteTopicMethod(),
-                        request,
-                        answer -> answer.hasError() ? answer.getError() : null)
-                .thenAccept(answer -> {
+        return forApplications(router.change(ClusterGrpc.getDeleteTopicMethod(), request)
+                .thenAccept(response -> {
                     if (mode == ChangeMode.APPLY) {
                         router.metadata().deleted(name);
                     }
@@ -118,10 +114,7 @@ public final class RoutedAdmin implements Admin {
 
     @Override
     public CompletableFuture<Integer> raiseLevel() {
-        return forApplications(router.change(
-                        ClusterGrpc.getRaiseLevelMethod(),
-                        RaiseLevelRequest.getDefaultInstance(),
-                        answer -> answer.hasError() ? answer.getError() : null)
+        return forApplications(router.change(ClusterGrpc.getRaiseLevelMethod(), RaiseLevelRequest.getDefaultInstance())
                 .thenApply(RaiseLevelResponse::getLevel));
     }
 
@@ -129,19 +122,29 @@ public final class RoutedAdmin implements Admin {
     public CompletableFuture<Long> trim(TopicPartition partition, long beforeOffset) {
         return forApplications(router.metadata()
                 .topicOf(partition)
-                .thenCompose(topic -> router.trim(topic.partitionId(partition.partition()), beforeOffset)));
+                .thenCompose(topic -> trim(topic.partitionId(partition.partition()), beforeOffset)));
+    }
+
+    /** Retries are safe, because the log start offset only grows. */
+    private CompletableFuture<Long> trim(PartitionId partition, long beforeOffset) {
+        TrimPartitionRequest request = TrimPartitionRequest.newBuilder()
+                .setPartition(ClientWire.encode(partition))
+                .setBeforeOffset(beforeOffset)
+                .build();
+        return router.callLeader(
+                partition, BrokerGrpc.getTrimPartitionMethod(), request, TrimPartitionResponse::getLogStartOffset);
     }
 
     @Override
     public CompletableFuture<CompactionReport> compaction(String topic) {
         return forApplications(
-                router.metadata().lookUp(topic).thenCompose(found -> new CompactionQuery(router).ask(found, false)));
+                router.metadata().lookUp(topic).thenCompose(found -> new CompactionQuery(router).run(found, false)));
     }
 
     @Override
     public CompletableFuture<CompactionReport> compactNow(String topic) {
         return forApplications(
-                router.metadata().lookUp(topic).thenCompose(found -> new CompactionQuery(router).ask(found, true)));
+                router.metadata().lookUp(topic).thenCompose(found -> new CompactionQuery(router).run(found, true)));
     }
 
     @Override
@@ -161,17 +164,17 @@ public final class RoutedAdmin implements Admin {
 
     private CompletableFuture<TopicDescription> describe(CachedTopic topic) {
         Map<Integer, NodeAddress> nodes = router.metadata().view().nodes();
-        List<CompletableFuture<Optional<NodeStatus>>> asked = topic.partitions().stream()
+        List<CompletableFuture<Optional<NodeStatus>>> futures = topic.partitions().stream()
                 .flatMap(partition -> partition.getReplicasList().stream())
                 .distinct()
                 .map(nodes::get)
                 .filter(Objects::nonNull)
-                .map(node -> statuses.ask(node).handle((status, thrown) -> Optional.ofNullable(status)))
+                .map(node -> requestStatus(node).handle((status, thrown) -> Optional.ofNullable(status)))
                 .toList();
-        return allOf(asked).thenApply(answers -> {
+        return Futures.all(futures).thenApply(statuses -> {
             Map<PartitionId, ReplicaStatus> leaders = new HashMap<>();
             List<NodeStatus> nodeStatuses =
-                    answers.stream().flatMap(Optional::stream).toList();
+                    statuses.stream().flatMap(Optional::stream).toList();
             nodeStatuses.stream()
                     .flatMap(node -> node.replicas().stream())
                     .filter(ReplicaStatus::leader)
@@ -190,8 +193,8 @@ public final class RoutedAdmin implements Admin {
     }
 
     private CompletableFuture<ClusterDescription> describe(CachedCluster view) {
-        List<CompletableFuture<ClusterDescription.Node>> asked = view.nodes().entrySet().stream()
-                .map(node -> statuses.ask(node.getValue())
+        List<CompletableFuture<ClusterDescription.Node>> futures = view.nodes().entrySet().stream()
+                .map(node -> requestStatus(node.getValue())
                         .handle((status, thrown) -> new ClusterDescription.Node(
                                 node.getKey(),
                                 node.getValue(),
@@ -205,7 +208,7 @@ public final class RoutedAdmin implements Admin {
         Stream<ClusterDescription.Node> awaited = view.awaited().entrySet().stream()
                 .map(node -> new ClusterDescription.Node(
                         node.getKey(), node.getValue(), Optional.empty(), "it has not joined the cluster yet"));
-        return allOf(asked)
+        return Futures.all(futures)
                 .thenApply(nodes -> new ClusterDescription(
                         view.clusterId(),
                         Descriptions.nodeId(view.metadataLeaderId()),
@@ -224,13 +227,13 @@ public final class RoutedAdmin implements Admin {
                             "no node " + nodeId + "; there are "
                                     + view.nodes().keySet().stream().sorted().toList(),
                             "raftlog cluster info")))
-                    : statuses.ask(address);
+                    : requestStatus(address);
         }));
     }
 
     @Override
     public CompletableFuture<NodeStatus> nodeStatus(NodeAddress address) {
-        return forApplications(statuses.ask(address));
+        return forApplications(requestStatus(address));
     }
 
     @Override
@@ -289,17 +292,17 @@ public final class RoutedAdmin implements Admin {
         return new RoutedCopies(router, callbacks);
     }
 
+    private CompletableFuture<NodeStatus> requestStatus(NodeAddress node) {
+        return router.call(node, ClusterGrpc.getGetNodeStatusMethod(), GetNodeStatusRequest.getDefaultInstance())
+                .thenApply(response ->
+                        Descriptions.node(response, router.metadata().view()));
+    }
+
     private Topic changed(TopicInfo topic, ChangeMode mode) {
         return Descriptions.topic(mode == ChangeMode.APPLY ? router.metadata().changed(topic) : CachedTopic.of(topic));
     }
 
     private <T> CompletableFuture<T> forApplications(CompletableFuture<T> future) {
         return Failures.forApplications(future, callbacks);
-    }
-
-    private static <T> CompletableFuture<List<T>> allOf(Collection<CompletableFuture<T>> futures) {
-        return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
-                .thenApply(
-                        nothing -> futures.stream().map(CompletableFuture::join).toList());
     }
 }

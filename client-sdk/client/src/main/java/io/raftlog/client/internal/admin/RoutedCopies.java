@@ -3,7 +3,6 @@ package io.raftlog.client.internal.admin;
 import com.google.protobuf.UnsafeByteOperations;
 import io.raftlog.client.admin.Copies;
 import io.raftlog.client.admin.Topic;
-import io.raftlog.client.routing.CallFailedException;
 import io.raftlog.client.routing.ClientWire;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.Failures;
@@ -13,11 +12,10 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.AppendCopiesRequest;
+import io.raftlog.protocol.v1.AppendCopiesResponse;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.CommitOffsetsRequest;
-import io.raftlog.protocol.v1.CommittedPartition;
-import io.raftlog.protocol.v1.Error;
 import io.raftlog.protocol.v1.FetchOffsetsRequest;
 import io.raftlog.protocol.v1.FetchPartition;
 import io.raftlog.protocol.v1.FetchRequest;
@@ -27,6 +25,7 @@ import io.raftlog.protocol.v1.GetMetadataRequest;
 import io.raftlog.protocol.v1.GroupConfigs;
 import io.raftlog.protocol.v1.GroupsGrpc;
 import io.raftlog.protocol.v1.ListGroupConfigsRequest;
+import io.raftlog.protocol.v1.ListedOffset;
 import io.raftlog.protocol.v1.OffsetToCommit;
 import io.raftlog.protocol.v1.SetGroupConfigsRequest;
 import java.nio.ByteBuffer;
@@ -37,11 +36,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
-/** Sends these calls through a {@link ClusterRouter}. */
+/** Sends backup and restore calls through a {@link ClusterRouter}. */
 final class RoutedCopies implements Copies {
-    private static final Duration LONGEST_WAIT = Duration.ofMillis(500);
+    private static final Duration MAX_FETCH_WAIT = Duration.ofMillis(500);
     private static final int READ_BYTES = 2 << 20;
     private static final int UNKNOWN_EPOCH = -1;
 
@@ -57,9 +55,8 @@ final class RoutedCopies implements Copies {
     public CompletableFuture<List<Topic>> topics() {
         return forApplications(router.change(
                         ClusterGrpc.getGetMetadataMethod(),
-                        GetMetadataRequest.newBuilder().setUpToDate(true).build(),
-                        answer -> answer.hasError() ? answer.getError() : null)
-                .thenApply(answer -> answer.getTopicsList().stream()
+                        GetMetadataRequest.newBuilder().setUpToDate(true).build())
+                .thenApply(response -> response.getTopicsList().stream()
                         .map(topic -> Descriptions.topic(router.metadata().changed(topic)))
                         .toList()));
     }
@@ -67,19 +64,19 @@ final class RoutedCopies implements Copies {
     @Override
     public CompletableFuture<Long> firstOffset(PartitionId partition) {
         return forApplications(
-                router.offset(partition, new OffsetQuery.Earliest()).thenApply(OffsetQuery.Answer::offset));
+                router.offset(partition, new OffsetQuery.Earliest()).thenApply(ListedOffset::getOffset));
     }
 
     @Override
     public CompletableFuture<Long> endOffset(PartitionId partition) {
         return forApplications(
-                router.offset(partition, new OffsetQuery.HighWatermark()).thenApply(OffsetQuery.Answer::offset));
+                router.offset(partition, new OffsetQuery.HighWatermark()).thenApply(ListedOffset::getOffset));
     }
 
     @Override
     public CompletableFuture<ByteBuffer> read(PartitionId partition, long offset) {
         FetchRequest request = FetchRequest.newBuilder()
-                .setMaxWaitMs((int) LONGEST_WAIT.toMillis())
+                .setMaxWaitMs((int) MAX_FETCH_WAIT.toMillis())
                 .setMinBytes(1)
                 .setMaxBytes(READ_BYTES)
                 .addPartitions(FetchPartition.newBuilder()
@@ -87,9 +84,9 @@ final class RoutedCopies implements Copies {
                         .setOffset(offset)
                         .setMaxBytes(READ_BYTES))
                 .build();
-        return forApplications(router.askLeader(partition, BrokerGrpc.getFetchMethod(), request, answer -> {
-            FetchedPartition fetched = answer.getPartitions(0);
-            throwIf(fetched.hasError() ? fetched.getError() : null);
+        return forApplications(router.callLeader(partition, BrokerGrpc.getFetchMethod(), request, response -> {
+            FetchedPartition fetched = response.getPartitions(0);
+            ClientWire.checkError(fetched);
             return ByteStrings.arrayBacked(fetched.getBatches());
         }));
     }
@@ -104,29 +101,27 @@ final class RoutedCopies implements Copies {
         AppendCopiesRequest.Builder request =
                 AppendCopiesRequest.newBuilder().setPartition(ClientWire.encode(partition));
         batches.forEach(batch -> request.addBatches(UnsafeByteOperations.unsafeWrap(batch)));
-        return forApplications(
-                router.askLeader(partition, BrokerGrpc.getAppendCopiesMethod(), request.build(), answer -> {
-                    throwIf(answer.hasError() ? answer.getError() : null);
-                    return answer.getNextOffset();
-                }));
+        return forApplications(router.callLeader(
+                partition, BrokerGrpc.getAppendCopiesMethod(), request.build(), AppendCopiesResponse::getNextOffset));
     }
 
     @Override
     public CompletableFuture<List<CommittedOffset>> offsets(String groupId) {
-        return forApplications(router.askCoordinator(
+        return forApplications(router.callCoordinator(
                 GroupsGrpc.getFetchOffsetsMethod(),
                 FetchOffsetsRequest.newBuilder().setGroupId(groupId).build(),
-                answer -> answer.hasError() ? answer.getError() : null,
-                answer -> offsets(answer.getPartitionsList()),
+                response -> offsets(response.getPartitionsList()),
                 router.requestTimeout()));
     }
 
     private static List<CommittedOffset> offsets(List<FetchedOffset> fetched) {
         List<CommittedOffset> offsets = new ArrayList<>();
         for (FetchedOffset each : fetched) {
-            boolean deleted = each.hasError() && each.getError().getCode() == ErrorCode.UNKNOWN_TOPIC.id();
-            throwIf(each.hasError() && !deleted ? each.getError() : null);
-            if (!deleted && each.getOffset() >= 0) {
+            if (each.hasError() && each.getError().getCode() == ErrorCode.UNKNOWN_TOPIC.id()) {
+                continue;
+            }
+            ClientWire.checkError(each);
+            if (each.getOffset() >= 0) {
                 offsets.add(new CommittedOffset(
                         ClientWire.decode(each.getPartition()), each.getOffset(), each.getMetadata()));
             }
@@ -149,27 +144,22 @@ final class RoutedCopies implements Copies {
                 .setRewind(true)
                 .setCopies(true)
                 .build();
-        return forApplications(router.askCoordinator(
+        return forApplications(router.callCoordinator(
                         GroupsGrpc.getCommitOffsetsMethod(),
                         request,
-                        answer -> answer.hasError()
-                                ? answer.getError()
-                                : answer.getPartitionsList().stream()
-                                        .filter(CommittedPartition::hasError)
-                                        .map(CommittedPartition::getError)
-                                        .findFirst()
-                                        .orElse(null),
+                        response -> {
+                            response.getPartitionsList().forEach(ClientWire::checkError);
+                            return response;
+                        },
                         router.requestTimeout())
-                .thenAccept(answer -> {}));
+                .thenAccept(response -> {}));
     }
 
     @Override
     public CompletableFuture<Map<String, Map<String, String>>> groupConfigs() {
         return forApplications(router.change(
-                        GroupsGrpc.getListGroupConfigsMethod(),
-                        ListGroupConfigsRequest.getDefaultInstance(),
-                        answer -> answer.hasError() ? answer.getError() : null)
-                .thenApply(answer -> answer.getGroupsList().stream()
+                        GroupsGrpc.getListGroupConfigsMethod(), ListGroupConfigsRequest.getDefaultInstance())
+                .thenApply(response -> response.getGroupsList().stream()
                         .collect(Collectors.toUnmodifiableMap(GroupConfigs::getGroupId, GroupConfigs::getConfigsMap))));
     }
 
@@ -181,15 +171,8 @@ final class RoutedCopies implements Copies {
                                 .setGroup(GroupConfigs.newBuilder()
                                         .setGroupId(groupId)
                                         .putAllConfigs(configs))
-                                .build(),
-                        answer -> answer.hasError() ? answer.getError() : null)
-                .thenAccept(answer -> {}));
-    }
-
-    private static void throwIf(@Nullable Error error) {
-        if (error != null) {
-            throw new CallFailedException(ClientWire.decode(error));
-        }
+                                .build())
+                .thenAccept(response -> {}));
     }
 
     private <T> CompletableFuture<T> forApplications(CompletableFuture<T> future) {

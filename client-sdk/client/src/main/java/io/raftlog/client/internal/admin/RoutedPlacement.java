@@ -36,11 +36,9 @@ final class RoutedPlacement implements Placement {
 
     @Override
     public CompletableFuture<PlacementDescription> describe() {
-        return forApplications(router.change(
-                        ClusterGrpc.getGetMetadataMethod(),
-                        GetMetadataRequest.getDefaultInstance(),
-                        answer -> answer.hasError() ? answer.getError() : null)
-                .thenApply(RoutedPlacement::description));
+        return forApplications(
+                router.change(ClusterGrpc.getGetMetadataMethod(), GetMetadataRequest.getDefaultInstance())
+                        .thenApply(RoutedPlacement::description));
     }
 
     @Override
@@ -62,11 +60,8 @@ final class RoutedPlacement implements Placement {
     }
 
     private CompletableFuture<List<ReplicaMove>> move(MoveReplicasRequest request) {
-        return forApplications(router.change(
-                        ClusterGrpc.getMoveReplicasMethod(),
-                        request,
-                        answer -> answer.hasError() ? answer.getError() : null)
-                .thenApply(answer -> moves(answer.getMovesList())));
+        return forApplications(router.change(ClusterGrpc.getMoveReplicasMethod(), request)
+                .thenApply(response -> moves(response.getMovesList())));
     }
 
     @Override
@@ -75,11 +70,8 @@ final class RoutedPlacement implements Placement {
                 .setTopic(partition.topic())
                 .setPartition(partition.partition())
                 .build();
-        return forApplications(router.change(
-                        ClusterGrpc.getCancelMoveMethod(),
-                        request,
-                        answer -> answer.hasError() ? answer.getError() : null)
-                .thenAccept(answer -> {}));
+        return forApplications(
+                router.change(ClusterGrpc.getCancelMoveMethod(), request).thenAccept(response -> {}));
     }
 
     @Override
@@ -95,24 +87,21 @@ final class RoutedPlacement implements Placement {
                         })
                 .setDryRun(mode == ChangeMode.DRY_RUN)
                 .build();
-        return forApplications(router.change(
-                        ClusterGrpc.getChangeNodeMethod(),
-                        request,
-                        answer -> answer.hasError() ? answer.getError() : null)
-                .thenApply(answer -> moves(answer.getMovesList())));
+        return forApplications(router.change(ClusterGrpc.getChangeNodeMethod(), request)
+                .thenApply(response -> moves(response.getMovesList())));
     }
 
-    private static PlacementDescription description(GetMetadataResponse answer) {
-        List<PartitionInfo> partitions = answer.getTopicsList().stream()
+    private static PlacementDescription description(GetMetadataResponse response) {
+        List<PartitionInfo> partitions = response.getTopicsList().stream()
                 .map(TopicInfo::getPartitionsList)
                 .flatMap(List::stream)
                 .toList();
         return new PlacementDescription(
-                answer.getNodesList().stream()
+                response.getNodesList().stream()
                         .sorted(Comparator.comparingInt(NodeInfo::getNodeId))
                         .map(node -> member(node, partitions))
                         .toList(),
-                moves(answer.getMovesList()));
+                moves(response.getMovesList()));
     }
 
     private static PlacementDescription.Member member(NodeInfo node, List<PartitionInfo> partitions) {

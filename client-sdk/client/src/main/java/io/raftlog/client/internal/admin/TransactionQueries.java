@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Asks for the transactions that have not ended, and aborts them. */
+/** Lists and aborts open transactions. */
 final class TransactionQueries {
     private final ClusterRouter router;
 
@@ -22,25 +22,21 @@ final class TransactionQueries {
     }
 
     CompletableFuture<List<TransactionListing>> list() {
-        return router.askCoordinator(
-                        TransactionsGrpc.getListTransactionsMethod(),
-                        ListTransactionsRequest.getDefaultInstance(),
-                        answer -> answer.hasError() ? answer.getError() : null,
-                        router.requestTimeout())
-                .thenApply(answer -> answer.getTransactionsList().stream()
+        return router.callCoordinator(
+                        TransactionsGrpc.getListTransactionsMethod(), ListTransactionsRequest.getDefaultInstance())
+                .thenApply(response -> response.getTransactionsList().stream()
                         .map(TransactionQueries::listing)
                         .toList());
     }
 
-    /** Not repeated if it may have been carried out: the producer could have begun the next one. */
+    /** Not retried after an unknown outcome, because the producer may have begun its next transaction. */
     CompletableFuture<Void> abort(String transactionalId) {
         return router.changeAtCoordinator(
                         TransactionsGrpc.getAbortTransactionMethod(),
                         AbortTransactionRequest.newBuilder()
                                 .setTransactionalId(transactionalId)
-                                .build(),
-                        answer -> answer.hasError() ? answer.getError() : null)
-                .thenAccept(answer -> {});
+                                .build())
+                .thenAccept(response -> {});
     }
 
     private static TransactionListing listing(ListedTransaction wire) {

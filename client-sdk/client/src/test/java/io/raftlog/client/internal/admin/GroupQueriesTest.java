@@ -1,7 +1,10 @@
 package io.raftlog.client.internal.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.client.routing.CallFailedException;
+import io.raftlog.client.routing.ClientWire;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.Error;
 import io.raftlog.protocol.v1.GetGroupLagResponse;
@@ -13,18 +16,34 @@ class GroupQueriesTest {
             Error.newBuilder().setCode(ErrorCode.NOT_COORDINATOR.id()).build();
 
     @Test
-    void aRefusalThatIsSaidOfTheGroupSendsTheQuestionToTheCoordinatorToo() {
-        GetGroupLagResponse ofTheGroup = GetGroupLagResponse.newBuilder()
+    void anErrorInTheEntryOfAGroupFailsTheAttempt() {
+        var response = GetGroupLagResponse.newBuilder()
                 .addGroups(GroupLag.newBuilder().setGroupId("billing").setError(ELSEWHERE))
                 .build();
 
-        assertThat(GroupQueries.refusal(ofTheGroup)).isEqualTo(ELSEWHERE);
-        assertThat(GroupQueries.refusal(
-                        GetGroupLagResponse.newBuilder().setError(ELSEWHERE).build()))
-                .isEqualTo(ELSEWHERE);
-        assertThat(GroupQueries.refusal(GetGroupLagResponse.newBuilder()
-                        .addGroups(GroupLag.newBuilder().setGroupId("billing"))
-                        .build()))
-                .isNull();
+        assertNotCoordinator(() -> GroupQueries.checkGroupErrors(response));
+    }
+
+    @Test
+    void anErrorOfTheWholeResponseFailsTheAttempt() {
+        assertNotCoordinator(() -> ClientWire.checkError(
+                GetGroupLagResponse.newBuilder().setError(ELSEWHERE).build()));
+    }
+
+    @Test
+    void aResponseWithoutErrorsIsAccepted() {
+        var response = GetGroupLagResponse.newBuilder()
+                .addGroups(GroupLag.newBuilder().setGroupId("billing"))
+                .build();
+
+        ClientWire.checkError(response);
+        assertThat(GroupQueries.checkGroupErrors(response)).isSameAs(response);
+    }
+
+    private static void assertNotCoordinator(Runnable check) {
+        assertThatThrownBy(check::run)
+                .isInstanceOfSatisfying(
+                        CallFailedException.class,
+                        e -> assertThat(e.failure().code()).isEqualTo(ErrorCode.NOT_COORDINATOR));
     }
 }

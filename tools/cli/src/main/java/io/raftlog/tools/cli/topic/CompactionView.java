@@ -36,7 +36,7 @@ record CompactionView(String topic, boolean done, List<Replica> replicas, Map<In
     }
 
     private static String state(CompactionReport.Replica replica) {
-        if (!replica.asked()) {
+        if (!replica.requested()) {
             return "ok";
         }
         return replica.working()

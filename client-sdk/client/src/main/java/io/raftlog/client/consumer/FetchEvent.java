@@ -10,18 +10,18 @@ import java.util.List;
  *
  * <p>Immutable.
  */
-public sealed interface FetchedData {
+public sealed interface FetchEvent {
     /** Valid batches in order. The first one contains the position, or is the next one that exists. */
-    record Batches(TopicPartition partition, long generation, List<RecordBatch> batches) implements FetchedData {
+    record Batches(TopicPartition partition, long generation, List<RecordBatch> batches) implements FetchEvent {
         public Batches {
             batches = List.copyOf(batches);
         }
     }
 
     /** Fetching this partition has stopped. Nothing more arrives in this generation. */
-    record Problem(TopicPartition partition, long generation, Failure failure, long logStartOffset, long highWatermark)
-            implements FetchedData {}
+    record Failed(TopicPartition partition, long generation, Failure failure, long logStartOffset, long highWatermark)
+            implements FetchEvent {}
 
-    /** The reader is to stop waiting. */
-    record Wakeup() implements FetchedData {}
+    /** Interrupts the reader's wait. */
+    record Wakeup() implements FetchEvent {}
 }

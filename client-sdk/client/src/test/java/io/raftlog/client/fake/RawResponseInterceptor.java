@@ -13,16 +13,17 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.function.UnaryOperator;
 
-/** Sends what becomes of the bytes of an answer, which may be no message at all any more. */
-final class RawAnswers implements ServerInterceptor {
+/** Transforms the encoded bytes of each response, which may make it unparsable. */
+final class RawResponseInterceptor implements ServerInterceptor {
     private final UnaryOperator<byte[]> bytes;
 
-    private RawAnswers(UnaryOperator<byte[]> bytes) {
+    private RawResponseInterceptor(UnaryOperator<byte[]> bytes) {
         this.bytes = bytes;
     }
 
     static ServerServiceDefinition around(ServerServiceDefinition service, UnaryOperator<byte[]> bytes) {
-        return ServerInterceptors.intercept(ServerInterceptors.useInputStreamMessages(service), new RawAnswers(bytes));
+        return ServerInterceptors.intercept(
+                ServerInterceptors.useInputStreamMessages(service), new RawResponseInterceptor(bytes));
     }
 
     @Override
@@ -32,8 +33,8 @@ final class RawAnswers implements ServerInterceptor {
                 new SimpleForwardingServerCall<>(call) {
                     @Override
                     @SuppressWarnings("unchecked")
-                    public void sendMessage(A answer) {
-                        try (InputStream encoded = (InputStream) answer) {
+                    public void sendMessage(A response) {
+                        try (InputStream encoded = (InputStream) response) {
                             super.sendMessage((A) new ByteArrayInputStream(bytes.apply(encoded.readAllBytes())));
                         } catch (IOException e) {
                             throw new UncheckedIOException(e);

@@ -7,11 +7,11 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 
-/** Sends what {@link FakeCluster#onAnswer} makes of an answer. */
-final class Answers implements ServerInterceptor {
+/** Passes each response through {@link FakeCluster#onResponse}. */
+final class ResponseInterceptor implements ServerInterceptor {
     private final FakeCluster cluster;
 
-    Answers(FakeCluster cluster) {
+    ResponseInterceptor(FakeCluster cluster) {
         this.cluster = cluster;
     }
 
@@ -22,8 +22,8 @@ final class Answers implements ServerInterceptor {
                 new SimpleForwardingServerCall<>(call) {
                     @Override
                     @SuppressWarnings("unchecked")
-                    public void sendMessage(A answer) {
-                        super.sendMessage((A) cluster.answer((Message) answer));
+                    public void sendMessage(A response) {
+                        super.sendMessage((A) cluster.transform((Message) response));
                     }
                 },
                 headers);

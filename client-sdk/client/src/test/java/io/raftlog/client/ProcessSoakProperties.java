@@ -1,15 +1,16 @@
 package io.raftlog.client;
 
+import static io.raftlog.client.fake.Conditions.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.fake.FakeCluster;
 import io.raftlog.client.fake.FakePartition;
 import io.raftlog.client.fake.ModelCoordinator;
-import io.raftlog.client.internal.RoutedClient;
+import io.raftlog.client.fake.UnreliableCoordinator;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.ProduceResponse;
+import io.raftlog.tier.LongRunning;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,20 +22,24 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 
-/** Members that make other records of those that they read. */
-class ProcessProperties {
+/**
+ * Exactly-once processing on real threads. The seed chooses the faults but not the interleaving, so a failure may not
+ * repeat. {@code ProcessProperties} is the deterministic counterpart.
+ */
+@LongRunning("a soak on real threads, in real time")
+class ProcessSoakProperties {
     private static final int PARTITIONS = 3;
     private static final int RECORDS = 400;
-    private static final Duration SOON = Duration.ofSeconds(60);
 
-    /** What fails: single calls to nodes and to the coordinator, the processor, members that are removed or close. */
+    /** The faults: failed calls to nodes and to the coordinator, processor exceptions, members that expire or close. */
     @Property(tries = 20, shrinking = ShrinkingMode.OFF)
-    void whateverFailsTheOutputForEachRecordIsSeenOnce(@ForAll long seed) {
+    void underFaultsTheOutputOfEachRecordIsVisibleOnce(@ForAll long seed) {
         Random random = new Random(seed);
         AtomicBoolean calm = new AtomicBoolean();
         try (FakeCluster cluster = new FakeCluster(3)) {
@@ -44,7 +49,7 @@ class ProcessProperties {
             model.endTransactionsWith(cluster::end);
             cluster.onProduce((node, partition, batch) -> produce(partition, batch, draw(random, calm)));
             UnreliableCoordinator coordinator = new UnreliableCoordinator(model, () -> draw(random, calm));
-            try (RaftlogClient client = RoutedClient.connect(cluster.config(), router -> coordinator)) {
+            try (RaftlogClient client = cluster.connect(coordinator)) {
                 write(client);
                 Map<Integer, Integer> attempts = new ConcurrentHashMap<>();
                 List<Subscription> members = new ArrayList<>();
@@ -60,10 +65,8 @@ class ProcessProperties {
                 }
                 calm.set(true);
 
-                await().atMost(SOON)
-                        .until(() -> input.stream()
-                                .allMatch(partition ->
-                                        model.committed(partition.id()).orElse(0L) == partition.endOffset()));
+                await().until(() -> input.stream()
+                        .allMatch(partition -> model.committed(partition.id()).orElse(0L) == partition.endOffset()));
                 assertThat(members)
                         .allSatisfy(member -> assertThat(member.whenStopped()).isNotDone());
                 members.forEach(Subscription::close);
@@ -90,12 +93,12 @@ class ProcessProperties {
         }
     }
 
-    private static CompletableFuture<ProduceResponse> produce(FakePartition partition, ByteBuffer batch, int luck) {
-        return switch (luck) {
+    private static CompletableFuture<ProduceResponse> produce(FakePartition partition, ByteBuffer batch, int draw) {
+        return switch (draw) {
             case 0 -> FakeCluster.refuse(ErrorCode.LEADERSHIP_LOST, "before it was appended");
             case 1 -> {
                 partition.append(batch);
-                yield CompletableFuture.failedFuture(new IllegalStateException("answer lost"));
+                yield CompletableFuture.failedFuture(new IllegalStateException("response lost"));
             }
             default -> CompletableFuture.completedFuture(partition.append(batch));
         };
@@ -145,6 +148,6 @@ class ProcessProperties {
     }
 
     private static void sleep(int millis) {
-        await().pollDelay(Duration.ofMillis(millis)).until(() -> true);
+        LockSupport.parkNanos(Duration.ofMillis(millis).toNanos());
     }
 }

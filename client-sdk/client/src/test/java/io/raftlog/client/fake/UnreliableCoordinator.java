@@ -1,6 +1,5 @@
-package io.raftlog.client;
+package io.raftlog.client.fake;
 
-import io.raftlog.client.fake.ModelCoordinator;
 import io.raftlog.client.group.CoordinatorClient;
 import io.raftlog.client.group.MemberHeartbeat;
 import io.raftlog.client.group.MemberHeartbeatResponse;
@@ -18,41 +17,41 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
-/** A coordinator whose answers about transactions and offsets are sometimes lost, before or after it has obeyed. */
-final class UnreliableCoordinator implements CoordinatorClient {
-    static final int LOST_REQUEST = 0;
-    static final int LOST_ANSWER = 1;
+/** A coordinator that sometimes loses a request or a response about transactions and offsets. */
+public final class UnreliableCoordinator implements CoordinatorClient {
+    public static final int LOST_REQUEST = 0;
+    public static final int LOST_RESPONSE = 1;
 
     private final ModelCoordinator model;
-    private final IntSupplier luck;
+    private final IntSupplier faults;
 
-    /** @param luck asked before each call: {@link #LOST_REQUEST}, {@link #LOST_ANSWER}, else neither */
-    UnreliableCoordinator(ModelCoordinator model, IntSupplier luck) {
+    /** @param faults called before each request: {@link #LOST_REQUEST}, {@link #LOST_RESPONSE}, else neither */
+    public UnreliableCoordinator(ModelCoordinator model, IntSupplier faults) {
         this.model = model;
-        this.luck = luck;
+        this.faults = faults;
     }
 
     private <T> CompletableFuture<T> unreliable(Supplier<CompletableFuture<T>> call) {
-        int drawn = luck.getAsInt();
+        int drawn = faults.getAsInt();
         if (drawn != LOST_REQUEST) {
-            CompletableFuture<T> answer = call.get();
-            if (drawn != LOST_ANSWER) {
-                return answer;
+            CompletableFuture<T> response = call.get();
+            if (drawn != LOST_RESPONSE) {
+                return response;
             }
         }
         return CompletableFuture.failedFuture(
-                new CallFailedException(Failure.of(ErrorCode.TIMED_OUT, "no answer, on purpose")));
+                new CallFailedException(Failure.of(ErrorCode.TIMED_OUT, "injected timeout")));
     }
 
     @Override
-    public CompletableFuture<MemberHeartbeatResponse> beat(
-            MemberProfile member, MemberHeartbeat beat, Progress progress) {
-        return model.beat(member, beat, progress);
+    public CompletableFuture<MemberHeartbeatResponse> heartbeat(
+            MemberProfile member, MemberHeartbeat heartbeat, Progress progress) {
+        return model.heartbeat(member, heartbeat, progress);
     }
 
     @Override
-    public CompletableFuture<Boolean> news(MemberProfile member, Duration longest) {
-        return model.news(member, longest);
+    public CompletableFuture<Boolean> awaitAssignmentChange(MemberProfile member, Duration maxWait) {
+        return model.awaitAssignmentChange(member, maxWait);
     }
 
     @Override

@@ -1,8 +1,8 @@
 package io.raftlog.client.routing;
 
+import static io.raftlog.client.fake.Conditions.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.fake.FakeCluster;
 import io.raftlog.client.fake.FakeNode;
@@ -11,8 +11,10 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.CreateTopicRequest;
 import io.raftlog.protocol.v1.CreateTopicResponse;
+import io.raftlog.protocol.v1.FetchPartition;
+import io.raftlog.protocol.v1.FetchRequest;
+import io.raftlog.protocol.v1.ListedOffset;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -20,17 +22,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Calls that are taken back until the node cuts the client off, as by a thousand consumers that close at once; and what
- * becomes of the others on the same connection.
+ * A client cancels calls until the node closes its connection, as when a thousand consumers close at once. The tests
+ * check the other calls on that connection.
  */
 @Timeout(60)
-class TakenBackCallsTest {
+class CancelledCallsTest {
     private final FakeCluster cluster = new FakeCluster(1);
     private final FakeNode node = cluster.node(1);
     private final PartitionId partition =
             cluster.createTopic("orders", 1).get(0).id();
-    private final ClusterRouter router =
-            ClusterRouter.connect(List.of(node.address()), "c", cluster.config().requestTimeout(), null);
+    private final ClusterRouter router = cluster.router(1);
 
     @AfterEach
     void close() {
@@ -39,30 +40,29 @@ class TakenBackCallsTest {
     }
 
     @Test
-    void aQuestionIsAskedAgain() throws Exception {
+    void aReadIsRetried() throws Exception {
         node.pause();
-        CompletableFuture<OffsetQuery.Answer> question = router.offset(partition, new OffsetQuery.Latest());
+        CompletableFuture<ListedOffset> read = router.offset(partition, new OffsetQuery.Latest());
 
-        takeBackTooMany();
+        cancelTooMany();
         node.resume();
 
-        assertThat(question.get(30, TimeUnit.SECONDS).offset()).isZero();
+        assertThat(read.get(30, TimeUnit.SECONDS).getOffset()).isZero();
     }
 
     @Test
     void aChangeMayHaveHappened() {
-        // A change is sent to a node that has just answered.
-        cluster.onAnswer(answer -> {
+        // The node hangs after the probe that precedes the change.
+        cluster.onResponse(response -> {
             node.pause();
-            return answer;
+            return response;
         });
         CompletableFuture<CreateTopicResponse> change = router.change(
                 ClusterGrpc.getCreateTopicMethod(),
-                CreateTopicRequest.newBuilder().setName("made").build(),
-                answer -> answer.hasError() ? answer.getError() : null);
+                CreateTopicRequest.newBuilder().setName("made").build());
         await().ignoreExceptions().until(() -> cluster.partitionCount("made") > 0);
 
-        takeBackTooMany();
+        cancelTooMany();
 
         assertCutOff(CallFailedException.failureOf(catchThrowable(change::join)));
     }
@@ -84,7 +84,7 @@ class TakenBackCallsTest {
         });
         node.pause();
 
-        takeBackTooMany();
+        cancelTooMany();
 
         assertCutOff(broken.get(30, TimeUnit.SECONDS));
     }
@@ -94,11 +94,17 @@ class TakenBackCallsTest {
         assertThat(failure.definite()).isFalse();
     }
 
-    private void takeBackTooMany() {
-        FetchCall ask =
-                new FetchCall(Duration.ofSeconds(1), 1, 1_000, List.of(new FetchCall.Part(partition, 0, 1_000)));
-        for (int i = 0; i <= FakeNode.MAX_TAKEN_BACK; i++) {
-            router.fetch(node.address(), ask, Duration.ofSeconds(30)).cancel(false);
+    private void cancelTooMany() {
+        FetchRequest request = FetchRequest.newBuilder()
+                .setMaxWaitMs(1_000)
+                .setMinBytes(1)
+                .setMaxBytes(1_000)
+                .addPartitions(FetchPartition.newBuilder()
+                        .setPartition(ClientWire.encode(partition))
+                        .setMaxBytes(1_000))
+                .build();
+        for (int i = 0; i <= FakeNode.MAX_CANCELLED_CALLS; i++) {
+            router.fetch(node.address(), request, Duration.ofSeconds(30)).cancel(false);
         }
     }
 }
