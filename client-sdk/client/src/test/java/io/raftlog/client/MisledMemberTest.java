@@ -167,12 +167,13 @@ class MisledMemberTest {
         send("orders", "v");
         try (Consumer<String, String> consumer = member().build()) {
             first(consumer);
-            misleadWith(
-                    CommitOffsetsResponse.class,
-                    response -> response.toBuilder().clearPartitions().build());
+            misleadWith(CommitOffsetsResponse.class, response -> {
+                // No time is left for a retry, whose redirect from another node would become the reported failure.
+                cluster.clock().advance(cluster.config().requestTimeout());
+                return response.toBuilder().clearPartitions().build();
+            });
 
-            OutcomeUnknownException unknown = cluster.clock()
-                    .accelerated(() -> catchThrowableOfType(OutcomeUnknownException.class, consumer::commitSync));
+            OutcomeUnknownException unknown = catchThrowableOfType(OutcomeUnknownException.class, consumer::commitSync);
 
             assertThat(unknown.getMessage()).contains("requested 1 partitions, got a response for 0");
             cluster.onResponse(response -> response);
