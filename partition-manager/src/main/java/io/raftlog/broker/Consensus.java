@@ -36,21 +36,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * The middle layer of a node: its Raft groups, the metadata group among them, and the failure detector.
+ * The middle layer of a node: its Raft groups, including the metadata group, and the failure detector.
  *
  * <p>Thread-safe.
  *
  * @param metadata the metadata group; this node may have no replica of it
- * @param reports tells the metadata group what this node did to its replicas
+ * @param reports sends changes of this node's replicas to the metadata group
  * @param quarantined the replicas that are not opened
- * @param levels the cluster levels that the nodes can do
+ * @param levels the cluster levels that the nodes support
  */
 record Consensus(
         RaftHost host,
         RaftGroups groups,
         HostedMetadataGroup metadata,
         MembershipReports reports,
-        MetadataFreshness metadataCopies,
+        MetadataFreshness freshness,
         QuarantinedReplicas quarantined,
         Liveness liveness,
         NodeLevels levels,
@@ -62,20 +62,20 @@ record Consensus(
         UUID metadataGroupId = HostedMetadataGroup.groupIdOf(config.clusterId());
         RaftHost host = node.resources().add(startRaft(node, storage, metadataGroupId, leadership));
         storage.replicas().serveAllBut(host.quarantined().keySet());
-        MetadataFreshness metadataCopies =
+        MetadataFreshness freshness =
                 new MetadataFreshness(() -> images.latest().version(), System::nanoTime);
         GrpcPeers peers = new GrpcPeers(
                 config.clusterId(),
                 config.nodeId(),
                 config.addresses().routes(),
                 node.threads().timer());
-        Liveness liveness = watchPeers(node, host, peers, metadataGroupId, metadataCopies);
+        Liveness liveness = watchPeers(node, host, peers, metadataGroupId, freshness);
         RaftGroups groups = new HostGroups(
                 host, config.addresses().raftAdvertised(), id -> id != config.nodeId() && liveness.mayLead(id));
         QuarantinedReplicas quarantined = new QuarantinedReplicas(
                 config.nodeId(), storage.directory().raft(), metadataGroupId, groups, images::latest);
         node.notices().add(quarantined::notices);
-        node.notices().add(() -> StaleMetadataNotice.notices(config.nodeId(), metadataCopies));
+        node.notices().add(() -> StaleMetadataNotice.notices(config.nodeId(), freshness));
         node.notices().add(new MetadataVoterStatus(config.nodeId(), metadataGroupId, groups, images::latest)::notices);
         HostedMetadataGroup metadata = new HostedMetadataGroup(
                 host, metadataGroupId, config.foundingNodes(), images::latest, MetadataGroup.TIMEOUT);
@@ -84,7 +84,7 @@ record Consensus(
                 groups,
                 metadata,
                 new MembershipReports(metadata),
-                metadataCopies,
+                freshness,
                 quarantined,
                 liveness,
                 new NodeLevels(id -> id == config.nodeId() ? Format.NEWEST_LEVEL : liveness.newestLevel(id)),
@@ -95,7 +95,7 @@ record Consensus(
     }
 
     private static Liveness watchPeers(
-            NodeContext node, RaftHost host, GrpcPeers peers, UUID metadataGroupId, MetadataFreshness metadataCopies) {
+            NodeContext node, RaftHost host, GrpcPeers peers, UUID metadataGroupId, MetadataFreshness freshness) {
         NodeConfig config = node.config();
         Liveness liveness = node.resources()
                 .add(new Liveness(
@@ -104,7 +104,7 @@ record Consensus(
                         new HostReplicas(host, metadataGroupId),
                         peers,
                         node.clock(),
-                        metadataCopies));
+                        freshness));
         node.monitoring()
                 .ifPresent(monitoring -> monitoring
                         .metrics()

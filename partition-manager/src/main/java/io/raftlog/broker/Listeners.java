@@ -7,10 +7,10 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.halt.HaltNote;
 import io.raftlog.broker.listener.grpc.ClientServices;
-import io.raftlog.broker.listener.grpc.GrpcFront;
-import io.raftlog.broker.listener.http.HttpFront;
+import io.raftlog.broker.listener.grpc.GrpcListener;
+import io.raftlog.broker.listener.http.HttpListener;
 import io.raftlog.broker.listener.kafka.KafkaBackend;
-import io.raftlog.broker.listener.kafka.KafkaFront;
+import io.raftlog.broker.listener.kafka.KafkaListener;
 import io.raftlog.broker.listener.peer.PeerService;
 import io.raftlog.broker.listener.peer.SeedService;
 import io.raftlog.broker.runtime.NodeThreads;
@@ -29,9 +29,9 @@ import java.time.InstantSource;
 import java.util.UUID;
 import java.util.function.Function;
 
-/** Opens a node's ports, for nodes and for clients, or explains why that is not possible. */
+/** Binds a node's ports, or explains why that is not possible. */
 final class Listeners {
-    /** Unanswered batches of one producer, beyond which its connection is not read. */
+    /** The in-flight bytes of one produce stream above which it is not read. */
     private static final int IN_FLIGHT_BYTES_PER_STREAM = 8 << 20;
 
     private Listeners() {}
@@ -65,13 +65,13 @@ final class Listeners {
         }
     }
 
-    static GrpcFront clients(
+    static GrpcListener clients(
             NodeConfig config, Api api, Handlers handlers, NodeThreads threads, PeerService peers, SeedService seeds)
             throws NodeStartException {
         NodeAddress listen = config.addresses().listen();
         requireKnownHost(listen, ConfigKeys.LISTEN);
         try {
-            return GrpcFront.start(
+            return GrpcListener.start(
                     listen,
                     config.clusterId(),
                     new ClientServices(api, handlers, IN_FLIGHT_BYTES_PER_STREAM),
@@ -83,19 +83,20 @@ final class Listeners {
         }
     }
 
-    static KafkaFront kafka(NodeAddress listen, InstantSource clock, KafkaBackend backend) throws NodeStartException {
+    static KafkaListener kafka(NodeAddress listen, InstantSource clock, KafkaBackend backend)
+            throws NodeStartException {
         requireKnownHost(listen, ConfigKeys.KAFKA_LISTEN);
         try {
-            return KafkaFront.start(listen, clock, OpenFileLimit.now().most(), backend);
+            return KafkaListener.start(listen, clock, OpenFileLimit.now().most(), backend);
         } catch (IOException | RuntimeException e) {
             throw refusal("the port for Kafka clients", listen, ConfigKeys.KAFKA_LISTEN, e);
         }
     }
 
-    static HttpFront http(NodeAddress listen) throws NodeStartException {
+    static HttpListener http(NodeAddress listen) throws NodeStartException {
         requireKnownHost(listen, ConfigKeys.HTTP_LISTEN);
         try {
-            return HttpFront.start(listen);
+            return HttpListener.start(listen);
         } catch (IOException | RuntimeException e) {
             throw refusal("the port for health checks and metrics", listen, ConfigKeys.HTTP_LISTEN, e);
         }

@@ -4,8 +4,8 @@ import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.api.ServingGate;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
-import io.raftlog.broker.listener.http.HttpAnswer;
-import io.raftlog.broker.listener.http.HttpFront;
+import io.raftlog.broker.listener.http.HttpListener;
+import io.raftlog.broker.listener.http.HttpPage;
 import io.raftlog.broker.metrics.MetricsPage;
 import io.raftlog.broker.metrics.NodeMetrics;
 import io.raftlog.broker.runtime.Resources;
@@ -16,12 +16,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * The HTTP port of a node, with its health checks and metrics. It is there before the rest of the node, which may take
- * long to start.
+ * The HTTP listener of a node, with its health checks and metrics. It starts first, because the rest of the node may
+ * take long.
  *
  * <p>Thread-safe.
  */
-record Monitoring(HttpFront front, NodeMetrics metrics) {
+record Monitoring(HttpListener listener, NodeMetrics metrics) {
     private static final String READY = "/health/ready";
     private static final String CLUSTER = "/health/cluster";
 
@@ -31,36 +31,36 @@ record Monitoring(HttpFront front, NodeMetrics metrics) {
         if (config.http().isEmpty()) {
             return Optional.empty();
         }
-        HttpFront front = resources.add(Listeners.http(config.http().get()));
-        front.serve("/health/live", () -> now(HttpAnswer.health(true, "live")));
-        front.serve(READY, () -> now(HttpAnswer.health(false, "the node is starting")));
-        front.serve(CLUSTER, () -> now(HttpAnswer.health(false, "the node is starting")));
+        HttpListener listener = resources.add(Listeners.http(config.http().get()));
+        listener.serve("/health/live", () -> completed(HttpPage.health(true, "live")));
+        listener.serve(READY, () -> completed(HttpPage.health(false, "the node is starting")));
+        listener.serve(CLUSTER, () -> completed(HttpPage.health(false, "the node is starting")));
         return Optional.of(
-                new Monitoring(front, resources.add(new NodeMetrics(config.clusterId(), config.nodeId(), images))));
+                new Monitoring(listener, resources.add(new NodeMetrics(config.clusterId(), config.nodeId(), images))));
     }
 
     void serve(ServingGate gate, NodeReadiness readiness, Handlers handlers, Storage storage) {
-        front.serve(READY, () -> now(ready(gate, readiness)));
-        front.serve("/metrics", new MetricsPage(metrics, handlers, gate, storage.space())::answer);
+        listener.serve(READY, () -> completed(ready(gate, readiness)));
+        listener.serve("/metrics", new MetricsPage(metrics, handlers, gate, storage.space())::answer);
     }
 
     void serveCluster(Supplier<CompletableFuture<Node.ClusterHealth>> check) {
-        front.serve(
+        listener.serve(
                 CLUSTER,
                 () -> check.get()
                         .thenApply(health ->
-                                new HttpAnswer(health.healthy() ? 200 : 503, "application/json", health.json())));
+                                new HttpPage(health.healthy() ? 200 : 503, "application/json", health.json())));
     }
 
-    private static HttpAnswer ready(ServingGate gate, NodeReadiness readiness) {
+    private static HttpPage ready(ServingGate gate, NodeReadiness readiness) {
         return gate.refusal()
                 .map(Refusal::message)
                 .or(() -> readiness.now() ? Optional.empty() : Optional.of("not every replica of the node is open yet"))
-                .map(reason -> HttpAnswer.health(false, reason))
-                .orElseGet(() -> HttpAnswer.health(true, "ready"));
+                .map(reason -> HttpPage.health(false, reason))
+                .orElseGet(() -> HttpPage.health(true, "ready"));
     }
 
-    private static CompletableFuture<HttpAnswer> now(HttpAnswer answer) {
-        return CompletableFuture.completedFuture(answer);
+    private static CompletableFuture<HttpPage> completed(HttpPage page) {
+        return CompletableFuture.completedFuture(page);
     }
 }

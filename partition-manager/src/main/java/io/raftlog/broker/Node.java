@@ -7,7 +7,7 @@ import io.raftlog.broker.group.hosted.HostedGroups;
 import io.raftlog.broker.halt.HaltNote;
 import io.raftlog.broker.halt.HaltNotes;
 import io.raftlog.broker.halt.NotedHalt;
-import io.raftlog.broker.listener.http.HttpFront;
+import io.raftlog.broker.listener.http.HttpListener;
 import io.raftlog.broker.runtime.Resources;
 import io.raftlog.broker.storage.HaltHistory;
 import io.raftlog.broker.storage.LogMaintenance;
@@ -24,14 +24,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One node of a cluster: its Raft groups, its copy of the metadata and its gRPC front.
+ * One node of a cluster: its Raft groups, its copy of the metadata and its listeners.
  *
  * <p>Thread-safe.
  */
 public final class Node implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
-    private static final Duration HAND_OVER_WITHIN = Duration.ofSeconds(10);
+    private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(10);
 
     /** The state of the whole cluster, and the reasons, as a JSON document. */
     public record ClusterHealth(boolean healthy, String json) {}
@@ -40,7 +40,7 @@ public final class Node implements AutoCloseable {
     private final Optional<Monitoring> monitoring;
     private final Serving serving;
     private final LeadershipHandover handover;
-    private final BackgroundTasks chores;
+    private final BackgroundTasks tasks;
     private final HaltHistory halts;
     private final Resources resources;
     private final AtomicBoolean stopping = new AtomicBoolean();
@@ -51,14 +51,14 @@ public final class Node implements AutoCloseable {
             Optional<Monitoring> monitoring,
             Serving serving,
             LeadershipHandover handover,
-            BackgroundTasks chores,
+            BackgroundTasks tasks,
             HaltHistory halts,
             Resources resources) {
         this.config = config;
         this.monitoring = monitoring;
         this.serving = serving;
         this.handover = handover;
-        this.chores = chores;
+        this.tasks = tasks;
         this.halts = halts;
         this.resources = resources;
     }
@@ -81,7 +81,7 @@ public final class Node implements AutoCloseable {
         Resources resources = new Resources();
         try {
             Node node = wire(config, failStop, resources);
-            node.begin();
+            node.startTasks();
             return node;
         } catch (NodeStartException | RuntimeException e) {
             resources.close();
@@ -118,12 +118,12 @@ public final class Node implements AutoCloseable {
         return serving.kafkaAddress();
     }
 
-    /** Where health checks and metrics are answered; empty if they are not. */
+    /** The address for health checks and metrics; empty if the node has no HTTP listener. */
     public Optional<NodeAddress> httpAddress() {
-        return monitoring.map(Monitoring::front).map(HttpFront::address);
+        return monitoring.map(Monitoring::listener).map(HttpListener::address);
     }
 
-    /** @param check asked whenever {@code /health/cluster} is, if there is an HTTP port */
+    /** @param check called for each request to {@code /health/cluster}, if there is an HTTP listener */
     public void answerClusterHealth(Supplier<CompletableFuture<ClusterHealth>> check) {
         monitoring.ifPresent(port -> port.serveCluster(check));
     }
@@ -134,10 +134,10 @@ public final class Node implements AutoCloseable {
         stop(null);
     }
 
-    private static Node wire(NodeConfig config, Function<HaltNotes, FailStop> halting, Resources resources)
+    private static Node wire(NodeConfig config, Function<HaltNotes, FailStop> failStop, Resources resources)
             throws NodeStartException {
         NodeContext context = NodeContext.create(config, resources);
-        Storage storage = Storage.open(context, halting);
+        Storage storage = Storage.open(context, failStop);
         HostedGroups coordinator = resources.add(HostedGroups.create(
                 config.timing().groups(),
                 context.images(),
@@ -149,14 +149,14 @@ public final class Node implements AutoCloseable {
         LogMaintenance logs = resources.add(new LogMaintenance(
                 config, context.images(), storage.replicas(), context.clock(), consensus.reports()::report));
         Serving serving = Serving.start(context, storage, consensus, logs, coordinator);
-        BackgroundTasks chores = resources.add(new BackgroundTasks(context, storage, consensus, serving, logs));
+        BackgroundTasks tasks = resources.add(new BackgroundTasks(context, storage, consensus, serving, logs));
         var handover =
                 new LeadershipHandover(consensus.groups(), config.timing().election(), consensus.liveness()::mayLead);
-        return new Node(config, context.monitoring(), serving, handover, chores, storage.halts(), resources);
+        return new Node(config, context.monitoring(), serving, handover, tasks, storage.halts(), resources);
     }
 
-    private void begin() {
-        chores.start(serving.gate()).thenCompose(admitted -> chores.expelled()).exceptionally(refused -> {
+    private void startTasks() {
+        tasks.start(serving.gate()).thenCompose(admitted -> tasks.expelled()).exceptionally(refused -> {
             // Not on the registration thread: stopping waits for that thread to end.
             new Thread(() -> refused(refused), "raftlog-stop").start();
             return null;
@@ -176,10 +176,10 @@ public final class Node implements AutoCloseable {
             return;
         }
         LOG.info("stopping node {}", config.nodeId());
-        chores.stopBalancing();
+        tasks.stopBalancing();
         try {
-            // Still serving: clients that are refused learn the new leader from the same answer.
-            handover.handOverForGood(HAND_OVER_WITHIN);
+            // Keep serving meanwhile, so that refused clients are redirected to the new leaders.
+            handover.handOverForGood(HANDOVER_TIMEOUT);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

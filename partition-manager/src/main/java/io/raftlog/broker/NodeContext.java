@@ -16,9 +16,9 @@ import java.util.Optional;
  * <p>Thread-safe.
  *
  * @param images this node's copy of the metadata
- * @param clock the time of day as most nodes see it
+ * @param clock the cluster time
  * @param notices added to the node's status
- * @param monitoring empty if nobody may ask
+ * @param monitoring empty without an HTTP listener
  * @param resources closed with the node, in reverse order
  */
 record NodeContext(

@@ -32,7 +32,7 @@ import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.group.hosted.HostedGroups;
 import io.raftlog.broker.group.hosted.KafkaGroups;
 import io.raftlog.broker.listener.kafka.KafkaBackend;
-import io.raftlog.broker.listener.kafka.KafkaFront;
+import io.raftlog.broker.listener.kafka.KafkaListener;
 import io.raftlog.broker.listener.peer.GrpcLeaderQueries;
 import io.raftlog.broker.listener.peer.PeerService;
 import io.raftlog.broker.runtime.NodeThreads;
@@ -61,21 +61,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The top layer of a node: a handler for each request, and the protocol fronts.
+ * The top layer of a node: the request handlers and the listeners.
  *
  * <p>Thread-safe.
  *
- * @param gate opened when the node is ready to answer requests
+ * @param gate opened when the node is ready for requests
  * @param address where clients reach this node
- * @param kafkaAddress where Kafka clients reach it; empty if it does not serve them
+ * @param kafkaAddress where Kafka clients reach it; empty if it has no Kafka listener
  */
 record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, Optional<NodeAddress> kafkaAddress) {
     private static final Logger LOG = LoggerFactory.getLogger(Serving.class);
-    private static final Duration CONFIRM_LEADERSHIP = Duration.ofSeconds(5);
+    private static final Duration READ_INDEX_TIMEOUT = Duration.ofSeconds(5);
     /** Longer than an election usually takes. */
-    private static final Duration AWAIT_LEADER = Duration.ofSeconds(1);
+    private static final Duration LEADER_WAIT_TIMEOUT = Duration.ofSeconds(1);
 
-    /** Clients can connect when this returns. They are told to try again until {@link #gate} is open. */
+    /** Clients can connect when this returns. They get retriable errors until {@link #gate} is open. */
     static Serving start(
             NodeContext node, Storage storage, Consensus consensus, LogMaintenance logs, HostedGroups coordinator)
             throws NodeStartException {
@@ -109,7 +109,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 commands,
                 transactionGate);
         Handlers handlers = handlers(node, storage, consensus, logs, shared);
-        // Before the first heartbeat, which carries the address: port 0 is only known once it is bound.
+        // Start this listener first: heartbeats carry its address, and port 0 is resolved only by binding.
         Optional<NodeAddress> kafkaAddress = config.kafka().isEmpty()
                 ? Optional.empty()
                 : Optional.of(startKafka(config.kafka().get(), node, consensus, handlers, shared));
@@ -122,8 +122,8 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                                 incarnation,
                                 storage.space().low() || gate.refusal().isPresent(),
                                 node.clock().ownMillis(),
-                                consensus.metadataCopies().ownVersion(),
-                                led(storage.replicas()),
+                                consensus.freshness().ownVersion(),
+                                leaderships(storage.replicas()),
                                 kafkaAddress,
                                 Format.NEWEST_LEVEL),
                         consensus.liveness()::answerPreVote,
@@ -174,7 +174,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 storage.space()::refusal,
                 new BatchValidation(threads.codecs(), limits.inFlightBytes() / 2),
                 new PendingAppends(
-                        routing, shared.leaders(), inFlight, AWAIT_LEADER, threads.timer(), threads.requests()),
+                        routing, shared.leaders(), inFlight, LEADER_WAIT_TIMEOUT, threads.timer(), threads.requests()),
                 shared.transactionGate()::number,
                 producerIds,
                 node.clock(),
@@ -187,7 +187,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 threads.requests(),
                 RandomGenerator.getDefault(),
                 node.meter());
-        var listOffsets = new ListOffsetsHandler(routing, CONFIRM_LEADERSHIP, threads.requests());
+        var listOffsets = new ListOffsetsHandler(routing, READ_INDEX_TIMEOUT, threads.requests());
         var describer = new MetadataHandler(
                 config.clusterId(),
                 config.nodeId(),
@@ -268,13 +268,13 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 new TransactionalProduce(shared.transactionGate(), node.images(), shared.metadata()),
                 new KafkaGroups(shared.coordinator(), node.images()),
                 threads.requests());
-        KafkaFront front = node.resources().add(Listeners.kafka(settings.listen(), node.clock(), backend));
-        address.complete(settings.advertised().orElse(front.address()));
+        KafkaListener listener = node.resources().add(Listeners.kafka(settings.listen(), node.clock(), backend));
+        address.complete(settings.advertised().orElse(listener.address()));
         LOG.info("node {} serves Kafka clients at {}", node.config().nodeId(), address.join());
         return address.join();
     }
 
-    /** Also on a node without a port for Kafka: the partitions that it leads need markers. */
+    /** Every node runs these tasks, because the partitions that it leads need markers. */
     private static TransactionCommands startTransactionTasks(
             NodeContext node, Storage storage, Consensus consensus, HostedGroups coordinator) {
         // Use cluster time, so that one node's clock jump cannot expire all transactions.
@@ -301,7 +301,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
         return commands;
     }
 
-    private static ReportedLeaders.Report led(LocalPartitions partitions) {
+    private static ReportedLeaders.Report leaderships(LocalPartitions partitions) {
         Map<PartitionId, Integer> epochs = new HashMap<>();
         for (LocalPartition partition : partitions.all()) {
             int epoch = partition.leadingEpoch();

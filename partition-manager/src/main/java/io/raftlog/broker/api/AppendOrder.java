@@ -14,14 +14,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Keeps the batches of one connection in order when one of them is refused for a passing reason, such as an election or a
- * full disk. Its producer will send it again, but has sent later ones already. So the partition is fenced for this
- * connection: these are refused, too, even if the reason has passed.
+ * Keeps the batches of one connection in order when one of them fails with a retriable error, such as during an
+ * election. Its producer has already sent later batches. So the partition is fenced for this connection, and those
+ * batches fail too, even if the cause is gone.
  *
- * <p>Without sequence numbers a retry looks like any other batch. But producers back off before they retry, so a fence is
- * lifted once the refusals are sent and no batch for the partition has followed for 50 ms (decision 056).
+ * <p>Without sequence numbers a retry looks like any other batch. But producers back off before they retry, so a fence
+ * is lifted once the errors are sent and no batch for the partition has followed for 50 ms.
  *
- * <p>Thread-safe. Time passes by {@link #tick}, so that a pause of this process is not taken for one of the producer.
+ * <p>Thread-safe. Time advances only by {@link #tick}, so that a pause of this process is not mistaken for a backoff.
  */
 public final class AppendOrder {
     public static final Duration TICK = Duration.ofMillis(10);
@@ -29,7 +29,7 @@ public final class AppendOrder {
     /** Half of the default {@code retry.backoff.ms} of Kafka's clients. */
     private static final int QUIET_TICKS = 5;
 
-    /** Five seconds from the first refusal that was sent. A producer that never backs off must not be refused for ever. */
+    /** Five seconds from the first error response, so that a producer without backoff is not fenced forever. */
     private static final int MAX_TICKS = 500;
 
     private static final class Fence {
@@ -44,29 +44,29 @@ public final class AppendOrder {
     }
 
     private final Map<PartitionId, Fence> fences = new HashMap<>();
-    /** The number of unanswered batches of each partition that has any. */
-    private final Map<PartitionId, Integer> unanswered = new HashMap<>();
+    /** The number of in-flight batches of each partition that has any. */
+    private final Map<PartitionId, Integer> inFlight = new HashMap<>();
 
     /**
-     * Keeps a fence in place until these batches are answered. They may reach {@link #append} long after they were read,
-     * because they wait to be validated.
+     * Keeps a fence in place until these batches complete. They may reach {@link #append} long after they were read,
+     * because they wait for validation.
      */
-    <T> List<CompletableFuture<T>> track(PartitionId partition, List<CompletableFuture<T>> answers) {
-        for (CompletableFuture<T> answer : answers) {
+    <T> List<CompletableFuture<T>> track(PartitionId partition, List<CompletableFuture<T>> results) {
+        for (CompletableFuture<T> batch : results) {
             count(partition, 1);
-            answer.whenComplete((result, failure) -> count(partition, -1));
+            batch.whenComplete((result, failure) -> count(partition, -1));
         }
-        return answers;
+        return results;
     }
 
     private synchronized void count(PartitionId partition, int change) {
-        unanswered.merge(partition, change, (before, more) -> before + more == 0 ? null : before + more);
+        inFlight.merge(partition, change, (before, more) -> before + more == 0 ? null : before + more);
     }
 
     /**
-     * Runs {@code append} unless the partition is fenced, and fences it if that refuses a batch.
+     * Runs {@code append} unless the partition is fenced, and fences it if a batch fails.
      *
-     * @return an answer for each of the {@code batches}; the fence is in place when it completes
+     * @return a future for each of the {@code batches}; the fence is in place before it fails
      */
     <T> List<CompletableFuture<T>> append(
             PartitionId partition, int batches, Supplier<List<CompletableFuture<T>>> append) {
@@ -76,7 +76,7 @@ public final class AppendOrder {
         return results.stream()
                 .map(result -> result.whenComplete((done, failure) -> {
                     if (failure != null) {
-                        RequestException.find(failure).ifPresent(refused -> refused(partition, refused.refusal()));
+                        RequestException.find(failure).ifPresent(refused -> addFence(partition, refused.refusal()));
                     }
                 }))
                 .toList();
@@ -86,24 +86,24 @@ public final class AppendOrder {
         return Optional.ofNullable(fences.get(partition));
     }
 
-    private synchronized void refused(PartitionId partition, Refusal refusal) {
-        // A batch that is out of sequence is followed by others that are, too.
+    private synchronized void addFence(PartitionId partition, Refusal refusal) {
+        // After a sequence error, the sequence numbers keep later batches out.
         if (refusal.code().retriable() && refusal.code() != ErrorCode.OUT_OF_ORDER_SEQUENCE) {
-            Fence fence = fences.computeIfAbsent(partition, none -> new Fence(behind(refusal)));
+            Fence fence = fences.computeIfAbsent(partition, none -> new Fence(refusalAfter(refusal)));
             fence.sent = false;
             fence.quietTicks = 0;
         }
     }
 
-    /** The outcome of the earlier batch may be unknown; that of the later ones is not. */
-    private static Refusal behind(Refusal earlier) {
+    /** The outcome of the earlier batch may be unknown, but the later ones were certainly not appended. */
+    private static Refusal refusalAfter(Refusal earlier) {
         return new Refusal(
                 earlier.code() == ErrorCode.LEADERSHIP_LOST ? ErrorCode.NOT_LEADER : earlier.code(),
                 "an earlier batch of this connection was refused: " + earlier.message(),
                 earlier.hint());
     }
 
-    /** A refusal for this partition was written to the connection. */
+    /** Records that an error for this partition was written to the connection. */
     public synchronized void refusalSent(PartitionId partition) {
         Fence fence = fences.get(partition);
         if (fence != null) {
@@ -121,7 +121,7 @@ public final class AppendOrder {
             if (fence.ticks > 0 || fence.sent) {
                 fence.ticks++;
             }
-            if (quiet && fence.sent && !unanswered.containsKey(partition)) {
+            if (quiet && fence.sent && !inFlight.containsKey(partition)) {
                 fence.quietTicks++;
             }
         });
@@ -132,7 +132,7 @@ public final class AppendOrder {
         return !fences.isEmpty();
     }
 
-    /** The producer is known to have no batch on its way. */
+    /** Lifts all fences. Call it only when the producer has no batch in flight. */
     public synchronized void liftFences() {
         fences.clear();
     }

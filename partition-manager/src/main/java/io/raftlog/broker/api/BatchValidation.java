@@ -19,30 +19,30 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Runs the {@link RecordBatchValidator} without blocking the caller, and passes each partition's batches on in the order in
- * which they came. Only small batches that need no codec are checked on the calling thread (decision 054).
+ * Runs the {@link RecordBatchValidator} without blocking the caller, and forwards the batches of each partition in
+ * order. Only small, uncompressed batches are validated on the calling thread.
  *
  * <p>Thread-safe.
  */
 public final class BatchValidation {
-    /** Takes batches with their results, and returns a future for each that completes when it is answered. */
+    /** The next stage. It takes batches with their validation results, and returns a future for each. */
     interface Next<T> extends BiFunction<List<ByteBuffer>, List<Result>, List<CompletableFuture<T>>> {}
 
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
     private final Executor executor;
     private final long maxGrowthBytes;
-    /** For each partition with queued batches: completes when the latest of them have been passed on. */
+    /** For each partition with queued batches, completes when the last of them has been forwarded. */
     private final Map<PartitionId, CompletableFuture<?>> tails = new ConcurrentHashMap<>();
 
     private long growthBytes;
-    /** Not done while {@link #growthBytes} is above its limit. */
-    private CompletableFuture<Void> room = DONE;
+    /** Incomplete while {@link #growthBytes} is above its limit. */
+    private CompletableFuture<Void> capacity = DONE;
 
     /**
      * @param executor decompresses and compresses; each of its threads holds one batch at a time
-     * @param maxGrowthBytes while unanswered batches have grown by more through their topic's codec, the next ones wait. A batch
-     *     may be a thousand times as large as the request that the connection's limits count.
+     * @param maxGrowthBytes further batches wait while recompression has grown the in-flight ones by more than this. A
+     *     batch can grow to a thousand times the size that the connection's limits have counted.
      */
     public BatchValidation(Executor executor, long maxGrowthBytes) {
         this.executor = executor;
@@ -60,7 +60,7 @@ public final class BatchValidation {
             return validate(id, batches, check, next);
         }
         return batches.stream()
-                .map(batch -> enqueue(id, () -> rewrite(batch, check, next)).thenCompose(answer -> answer))
+                .map(batch -> enqueue(id, () -> rewrite(batch, check, next)).thenCompose(response -> response))
                 .toList();
     }
 
@@ -76,13 +76,13 @@ public final class BatchValidation {
         if (batches.stream().allMatch(BatchValidation::isCheap) && !tails.containsKey(id)) {
             return task.get();
         }
-        var passedOn = enqueue(id, () -> CompletableFuture.completedFuture(task.get()));
-        List<CompletableFuture<T>> answers = new ArrayList<>();
+        var forwarded = enqueue(id, () -> CompletableFuture.completedFuture(task.get()));
+        List<CompletableFuture<T>> responses = new ArrayList<>();
         for (int i = 0; i < batches.size(); i++) {
             int index = i;
-            answers.add(passedOn.thenCompose(all -> all.get(index)));
+            responses.add(forwarded.thenCompose(all -> all.get(index)));
         }
-        return answers;
+        return responses;
     }
 
     private static boolean isCheap(ByteBuffer batch) {
@@ -91,34 +91,34 @@ public final class BatchValidation {
 
     /** Starts a task on the executor once the partition's earlier tasks have completed. */
     private <R> CompletableFuture<R> enqueue(PartitionId id, Supplier<CompletableFuture<R>> task) {
-        CompletableFuture<Void> passedOn = new CompletableFuture<>();
-        CompletableFuture<?> before = tails.put(id, passedOn);
-        return (before == null ? DONE : before)
-                .thenComposeAsync(turn -> task.get(), executor)
+        CompletableFuture<Void> forwarded = new CompletableFuture<>();
+        CompletableFuture<?> tail = tails.put(id, forwarded);
+        return (tail == null ? DONE : tail)
+                .thenComposeAsync(previous -> task.get(), executor)
                 .whenComplete((result, failure) -> {
-                    tails.remove(id, passedOn);
-                    passedOn.complete(null);
+                    tails.remove(id, forwarded);
+                    forwarded.complete(null);
                 });
     }
 
-    /** Completes when the batch has been passed on, with the future of its answer. */
+    /** Completes when the batch has been forwarded, with the future of the next stage. */
     private <T> CompletableFuture<CompletableFuture<T>> rewrite(
             ByteBuffer batch, Function<ByteBuffer, Result> check, Next<T> next) {
-        CompletableFuture<Void> awaited = room();
+        CompletableFuture<Void> awaited = capacity();
         if (!awaited.isDone()) {
             return awaited.thenComposeAsync(free -> rewrite(batch, check, next), executor);
         }
         Result result = check.apply(batch);
         int growth = result instanceof Valid valid ? Math.max(0, valid.batch().remaining() - batch.remaining()) : 0;
-        CompletableFuture<T> answer =
+        CompletableFuture<T> response =
                 next.apply(List.of(batch), List.of(result)).get(0);
         account(growth);
-        answer.whenComplete((done, failure) -> account(-growth));
-        return CompletableFuture.completedFuture(answer);
+        response.whenComplete((done, failure) -> account(-growth));
+        return CompletableFuture.completedFuture(response);
     }
 
-    private synchronized CompletableFuture<Void> room() {
-        return room;
+    private synchronized CompletableFuture<Void> capacity() {
+        return capacity;
     }
 
     private void account(int bytes) {
@@ -126,10 +126,10 @@ public final class BatchValidation {
         synchronized (this) {
             growthBytes += bytes;
             if (growthBytes <= maxGrowthBytes) {
-                freed = room;
-                room = DONE;
-            } else if (room.isDone()) {
-                room = new CompletableFuture<>();
+                freed = capacity;
+                capacity = DONE;
+            } else if (capacity.isDone()) {
+                capacity = new CompletableFuture<>();
             }
         }
         freed.complete(null);

@@ -9,40 +9,42 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class ByteBudget {
     private final long capacity;
-    private final AtomicLong taken = new AtomicLong();
+    private final AtomicLong usedBytes = new AtomicLong();
 
     public ByteBudget(long capacity) {
         this.capacity = capacity;
     }
 
-    /** Reserves {@code bytes}, or nothing if there is not enough left. If nothing is reserved yet, more is allowed. */
-    public boolean tryTake(long bytes) {
-        long now = taken.addAndGet(bytes);
+    /**
+     * Reserves all {@code bytes} or none. An empty budget grants any amount, so that one large request cannot starve.
+     */
+    public boolean tryAcquire(long bytes) {
+        long now = usedBytes.addAndGet(bytes);
         if (now <= capacity || now == bytes) {
             return true;
         }
-        taken.addAndGet(-bytes);
+        usedBytes.addAndGet(-bytes);
         return false;
     }
 
-    /** Counts {@code bytes} that are held already, also beyond the capacity. */
-    void take(long bytes) {
-        taken.addAndGet(bytes);
+    /** Counts {@code bytes} that are already in memory, even above the capacity. */
+    void acquire(long bytes) {
+        usedBytes.addAndGet(bytes);
     }
 
     long capacity() {
         return capacity;
     }
 
-    public void giveBack(long bytes) {
-        taken.addAndGet(-bytes);
+    public void release(long bytes) {
+        usedBytes.addAndGet(-bytes);
     }
 
-    boolean isHalfTaken() {
-        return taken.get() > capacity / 2;
+    boolean isHalfUsed() {
+        return usedBytes.get() > capacity / 2;
     }
 
-    public long taken() {
-        return taken.get();
+    public long usedBytes() {
+        return usedBytes.get();
     }
 }

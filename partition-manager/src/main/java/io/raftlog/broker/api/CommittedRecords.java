@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Leaves out what our own consumers need not know of: markers of transactions, and records of aborted ones. Empty batches
- * take their place, so that no offset is missing.
+ * Removes transaction markers and aborted records for raftlog's own consumers. Empty batches replace them, so that
+ * offsets stay contiguous.
  */
 final class CommittedRecords {
     private CommittedRecords() {}
@@ -20,16 +20,16 @@ final class CommittedRecords {
      * @return the same buffer if all batches stay
      */
     static ByteBuffer of(ByteBuffer batches, List<AbortedTransaction> aborted) {
-        ByteBuffer left = null;
+        ByteBuffer filtered = null;
         int position = 0;
         for (RecordBatch batch : RecordBatches.in(batches)) {
-            boolean stays = !batch.isControl() && !isAborted(batch, aborted);
-            if (!stays && left == null) {
-                left = ByteBuffer.allocate(batches.remaining()).put(batches.slice(batches.position(), position));
+            boolean keep = !batch.isControl() && !isAborted(batch, aborted);
+            if (!keep && filtered == null) {
+                filtered = ByteBuffer.allocate(batches.remaining()).put(batches.slice(batches.position(), position));
             }
-            if (left != null) {
-                left.put(
-                        stays
+            if (filtered != null) {
+                filtered.put(
+                        keep
                                 ? batch.buffer()
                                 : EmptyBatch.spanning(
                                         batch.baseOffset(),
@@ -39,7 +39,7 @@ final class CommittedRecords {
             }
             position += batch.sizeInBytes();
         }
-        return left == null ? batches : left.flip();
+        return filtered == null ? batches : filtered.flip();
     }
 
     private static boolean isAborted(RecordBatch batch, List<AbortedTransaction> aborted) {

@@ -21,19 +21,21 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
- * Serves records. If there are too few yet, waits for more.
+ * Handles fetches. A fetch that finds too few bytes waits for more (long polling).
  *
  * <p>Thread-safe.
  */
 public final class FetchHandler {
-    /** After longer silence, proxies and firewalls may drop the connection. */
-    static final Duration LONGEST_WAIT = Duration.ofSeconds(30);
+    /** Proxies and firewalls may drop a connection that is idle for longer. */
+    static final Duration MAX_WAIT = Duration.ofSeconds(30);
 
-    /** As many partitions as a cluster may have: a client may take one node for the leader of more than it holds. */
-    static final int MOST_TARGETS = 5_000;
+    /**
+     * The partition limit of a cluster. A client with stale metadata may fetch more partitions than this node holds.
+     */
+    static final int MAX_TARGETS = 5_000;
 
-    /** No fetch waits for more than this, because a partition may return only about this much, in whole batches. */
-    static final int ENOUGH_BYTES = FetchRound.MOST_OF_ONE_PARTITION / 2;
+    /** The cap on {@code minBytes}. A partition returns only whole batches, so it may never reach its own limit. */
+    static final int MAX_MIN_BYTES = FetchRound.MAX_PARTITION_BYTES / 2;
 
     private final Routing routing;
     private final ByteBudget memory;
@@ -45,10 +47,10 @@ public final class FetchHandler {
     private final NodeMeter meter;
 
     /**
-     * @param memory for all records that were read and are being sent
-     * @param maxBytes of one response, whatever the request asks for
-     * @param executor looks into the files and reads them
-     * @param random chooses the partition that is looked at first
+     * @param memory limits the records that were read and are still being sent
+     * @param maxBytes the limit of one response, whatever the request says
+     * @param executor searches and reads the files
+     * @param random chooses the partition that is served first
      */
     public FetchHandler(
             Routing routing,
@@ -69,35 +71,37 @@ public final class FetchHandler {
     }
 
     /**
-     * Finds records and leaves them in their files. Cancel the future when the caller is gone. The receiver of the reply
-     * closes it.
+     * Finds records and leaves them in their files. Cancel the future when the client disconnects. The receiver must
+     * close the reply.
      *
-     * <p>The limits are Kafka's (KIP-74): partitions are served in the order of the request, and only the first batch of the
-     * reply may exceed a limit.
+     * <p>The limits are Kafka's (KIP-74): partitions are served in request order, and only the first batch may exceed a
+     * limit.
      */
     public CompletableFuture<FetchReply<StoredBatches>> find(FetchRequest request) {
         return handle(
                 request,
-                new FetchRound.Order(isLimitedByNode(request) ? anyOf(request) : 0, true),
+                new FetchRound.Order(isLimitedByNode(request) ? randomStart(request) : 0, true),
                 FetchHandler::prefetched);
     }
 
-    /** Then a client would not expect to miss partitions, and may ask in the same order each time. */
+    /** If so, the client does not expect partitions to be left out, and may always send them in the same order. */
     private boolean isLimitedByNode(FetchRequest request) {
-        long wanted = request.targets().stream()
-                .mapToLong(target -> Math.min(target.maxBytes(), FetchRound.MOST_OF_ONE_PARTITION))
+        long requested = request.targets().stream()
+                .mapToLong(target -> Math.min(target.maxBytes(), FetchRound.MAX_PARTITION_BYTES))
                 .sum();
-        return Math.min(request.maxBytes(), wanted) > maxBytes;
+        return Math.min(request.maxBytes(), requested) > maxBytes;
     }
 
-    /** A partition to begin with: if the response has room for only one, all of them get their turn. */
-    private int anyOf(FetchRequest request) {
+    /** A random first partition keeps the others from starving when a response has room for only one. */
+    private int randomStart(FetchRequest request) {
         return request.targets().isEmpty()
                 ? 0
                 : random.nextInt(request.targets().size());
     }
 
-    /** The thread that sends them serves other clients, too, and must not wait for a disk. */
+    /**
+     * Loads the records into the page cache, because the network thread that sends them must not wait for the disk.
+     */
     private static FetchReply<StoredBatches> prefetched(FetchReply<StoredBatches> found) {
         for (Fetched<StoredBatches> partition : found.partitions()) {
             try {
@@ -110,9 +114,9 @@ public final class FetchHandler {
     }
 
     /**
-     * As {@link #find}, for our own clients: reads the records into memory, without those of open and aborted transactions.
-     * Any partition may come first, and each returns at least one batch while the reply has room.
-     * Refused as BUSY if these requests hold as much as they may.
+     * As {@link #find}, for raftlog's own clients: reads the records into memory, without those of open and aborted
+     * transactions. Any partition may come first, and each returns at least one batch while the reply has room. All
+     * partitions fail with BUSY if the fetch memory is exhausted.
      */
     public CompletableFuture<FetchReply<ByteBuffer>> read(FetchRequest request) {
         return handle(
@@ -122,7 +126,7 @@ public final class FetchHandler {
                         request.maxBytes(),
                         request.targets(),
                         Isolation.READ_COMMITTED),
-                new FetchRound.Order(anyOf(request), false),
+                new FetchRound.Order(randomStart(request), false),
                 this::readAll);
     }
 
@@ -131,7 +135,7 @@ public final class FetchHandler {
             long bytes = found.partitions().stream()
                     .mapToLong(partition -> partition.batches().sizeInBytes())
                     .sum();
-            if (bytes > 0 && !memory.tryTake(bytes)) {
+            if (bytes > 0 && !memory.tryAcquire(bytes)) {
                 return readAll(refuseAll(
                         found.partitions().stream().map(Fetched::partition).toList(),
                         new Refusal(
@@ -141,9 +145,9 @@ public final class FetchHandler {
             }
             try {
                 return new FetchReply<>(
-                        found.partitions().stream().map(FetchHandler::read).toList(), () -> memory.giveBack(bytes));
+                        found.partitions().stream().map(FetchHandler::read).toList(), () -> memory.release(bytes));
             } catch (RuntimeException | Error e) {
-                memory.giveBack(bytes);
+                memory.release(bytes);
                 throw e;
             }
         }
@@ -167,21 +171,21 @@ public final class FetchHandler {
                             .toList(),
                     refusal.get())));
         }
-        int mostBytes = Math.min(request.maxBytes(), maxBytes);
+        int responseBytes = Math.min(request.maxBytes(), maxBytes);
         FetchRequest bounded = new FetchRequest(
-                request.maxWait().compareTo(LONGEST_WAIT) > 0 ? LONGEST_WAIT : request.maxWait(),
-                Math.min(request.minBytes(), Math.min(mostBytes, ENOUGH_BYTES)),
-                mostBytes,
+                request.maxWait().compareTo(MAX_WAIT) > 0 ? MAX_WAIT : request.maxWait(),
+                Math.min(request.minBytes(), Math.min(responseBytes, MAX_MIN_BYTES)),
+                responseBytes,
                 request.targets(),
                 request.isolation());
         CompletableFuture<FetchReply<B>> reply =
                 new PendingFetch<>(bounded, order, routing, delivery, executor).start(timer);
-        // Not a future that follows it: the caller cancels this one.
-        reply.thenAccept(this::count);
+        // Return the original future, not a dependent one, because the caller cancels it.
+        reply.thenAccept(this::recordMetrics);
         return reply;
     }
 
-    private void count(FetchReply<?> reply) {
+    private void recordMetrics(FetchReply<?> reply) {
         for (Fetched<?> fetched : reply.partitions()) {
             int bytes = fetched.batches() instanceof StoredBatches stored
                     ? stored.sizeInBytes()
@@ -193,11 +197,11 @@ public final class FetchHandler {
     }
 
     private static Optional<Refusal> check(FetchRequest request) {
-        if (request.targets().size() > MOST_TARGETS) {
+        if (request.targets().size() > MAX_TARGETS) {
             return Optional.of(new Refusal(
                     ErrorCode.LIMIT_EXCEEDED,
-                    "a fetch of " + request.targets().size() + " partitions, more than " + MOST_TARGETS,
-                    "ask for fewer at a time"));
+                    "a fetch of " + request.targets().size() + " partitions, more than " + MAX_TARGETS,
+                    "fetch fewer partitions at a time"));
         }
         if (request.maxBytes() <= 0
                 || request.minBytes() < 0

@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Records for a consumer. Close it once they are sent: until then their files are kept, or their memory counts against the
- * node's limit.
+ * The records of one fetch. Close it once they are sent: until then it keeps their files open or counts against the
+ * fetch memory.
  *
  * <p>Thread-safe.
  *
- * @param <B> whole batches, the first with the requested offset; empty if there are no records yet
+ * @param <B> whole batches, of which the first contains the requested offset; empty if there are no records yet
  */
 public final class FetchReply<B> implements AutoCloseable {
     /** @param failure why the partition cannot be read; then there are no batches

@@ -14,7 +14,7 @@ import java.util.List;
  * @param maxBytes of the response; exceeded if the first batch alone is larger
  */
 public record FetchRequest(Duration maxWait, int minBytes, int maxBytes, List<Target> targets, Isolation isolation) {
-    /** Reads uncommitted records, too. */
+    /** A request with {@code READ_UNCOMMITTED}. */
     public FetchRequest(Duration maxWait, int minBytes, int maxBytes, List<Target> targets) {
         this(maxWait, minBytes, maxBytes, targets, Isolation.READ_UNCOMMITTED);
     }

@@ -19,25 +19,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Looks once for records in the partitions of a fetch, until the requested number of bytes is found.
+ * One pass over the partitions of a fetch, which collects batches up to the byte limits.
  *
- * <p>Confined to the thread that looks.
+ * <p>Confined to one thread at a time.
  */
 final class FetchRound {
-    private static final Duration CONFIRMED_WITHIN = Duration.ofSeconds(2);
+    private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(2);
 
     /**
-     * The most of one partition at a time, unless its first batch is larger. On some ways to a client it is read into one
-     * array. For G1, an array of more than half a region (a node has regions of 4 MiB) is humongous, and allocating one can
-     * start a marking cycle.
+     * The limit for one partition, unless its first batch is larger. The batches may be read into one array. G1 treats
+     * an array above half a region (4 MiB on a node) as humongous, and allocating one can start a marking cycle.
      */
-    static final int MOST_OF_ONE_PARTITION = (2 << 20) - 64;
+    static final int MAX_PARTITION_BYTES = (2 << 20) - 64;
 
     /**
-     * How the partitions share the room in a reply.
+     * How the partitions share the space in a reply.
      *
-     * @param first the place in the request of the partition that is looked at first
-     * @param strict whether a partition is passed over if its first batch is above a limit, unless the reply is still empty
+     * @param first the index in the request of the partition that is served first
+     * @param strict whether a partition is skipped if its first batch exceeds a limit and the reply is not empty
      */
     record Order(int first, boolean strict) {}
 
@@ -45,14 +44,14 @@ final class FetchRound {
     private final Order order;
     private final Routing routing;
     /** By position in the request. */
-    private final SortedMap<Integer, CompletableFuture<Fetched<StoredBatches>>> answers = new TreeMap<>();
+    private final SortedMap<Integer, CompletableFuture<Fetched<StoredBatches>>> results = new TreeMap<>();
 
-    private final List<Seen> seen = new ArrayList<>();
+    private final List<Watermark> watermarks = new ArrayList<>();
     private final List<StoredBatches> found = new ArrayList<>();
     private int bytes;
     private boolean refused;
 
-    private record Seen(LocalPartition partition, long end) {}
+    private record Watermark(LocalPartition partition, long end) {}
 
     FetchRound(FetchRequest request, Order order, Routing routing) {
         this.request = request;
@@ -60,16 +59,16 @@ final class FetchRound {
         this.routing = routing;
     }
 
-    void look() {
+    void run() {
         int count = request.targets().size();
-        for (int turn = 0; turn < count; turn++) {
-            int place = (order.first() + turn) % count;
-            FetchRequest.Target target = request.targets().get(place);
-            answers.put(
-                    place,
+        for (int i = 0; i < count; i++) {
+            int index = (order.first() + i) % count;
+            FetchRequest.Target target = request.targets().get(index);
+            results.put(
+                    index,
                     routing.find(target.partition())
                             .map(partition -> find(partition, target))
-                            .orElseGet(() -> notHere(target)));
+                            .orElseGet(() -> noReplica(target)));
         }
     }
 
@@ -82,13 +81,13 @@ final class FetchRound {
         return refused || request.targets().isEmpty();
     }
 
-    CompletableFuture<List<Fetched<StoredBatches>>> answers() {
-        List<CompletableFuture<Fetched<StoredBatches>>> all = List.copyOf(answers.values());
+    CompletableFuture<List<Fetched<StoredBatches>>> results() {
+        List<CompletableFuture<Fetched<StoredBatches>>> all = List.copyOf(results.values());
         return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
                 .thenApply(done -> all.stream().map(CompletableFuture::join).toList());
     }
 
-    /** Releases what was found. */
+    /** Closes the batches that were found. */
     void close() {
         for (StoredBatches batches : found) {
             try {
@@ -101,22 +100,21 @@ final class FetchRound {
 
     /** Each completes when records can be read that this round did not see. */
     List<CompletableFuture<Void>> watermarksMoved() {
-        return seen.stream()
-                .map(one -> one.partition().readable(one.end(), request.isolation()))
+        return watermarks.stream()
+                .map(watermark -> watermark.partition().readable(watermark.end(), request.isolation()))
                 .toList();
     }
 
     private CompletableFuture<Fetched<StoredBatches>> find(LocalPartition partition, FetchRequest.Target target) {
         int limit = Math.min(Math.max(0, request.maxBytes() - bytes), target.maxBytes());
         FetchResult result =
-                partition.fetch(target.offset(), Math.min(MOST_OF_ONE_PARTITION, limit), request.isolation());
+                partition.fetch(target.offset(), Math.min(MAX_PARTITION_BYTES, limit), request.isolation());
         if (result instanceof FetchResult.Fetched fetched) {
-            boolean passedOver =
-                    order.strict() && bytes > 0 && fetched.batches().sizeInBytes() > limit;
-            StoredBatches batches = passedOver ? StoredBatches.NONE : fetched.batches();
+            boolean skipped = order.strict() && bytes > 0 && fetched.batches().sizeInBytes() > limit;
+            StoredBatches batches = skipped ? StoredBatches.NONE : fetched.batches();
             bytes += batches.sizeInBytes();
             found.add(fetched.batches());
-            seen.add(new Seen(
+            watermarks.add(new Watermark(
                     partition,
                     request.isolation() == Isolation.READ_COMMITTED
                             ? fetched.lastStableOffset()
@@ -128,53 +126,52 @@ final class FetchRound {
                     fetched.highWatermark(),
                     fetched.logStartOffset(),
                     fetched.lastStableOffset(),
-                    passedOver ? List.of() : fetched.aborted()));
+                    skipped ? List.of() : fetched.aborted()));
         }
-        if (result instanceof FetchResult.Refused no) {
+        if (result instanceof FetchResult.Refused error) {
             refused = true;
             boolean beyond =
-                    no.refusal().code() == ErrorCode.OFFSET_OUT_OF_RANGE && target.offset() > no.highWatermark();
+                    error.refusal().code() == ErrorCode.OFFSET_OUT_OF_RANGE && target.offset() > error.highWatermark();
             return beyond
-                    ? confirmedBeyond(partition, target, no)
-                    : CompletableFuture.completedFuture(refused(target, no.refusal(), no));
+                    ? confirmedBeyond(partition, target, error)
+                    : CompletableFuture.completedFuture(refused(target, error.refusal(), error));
         }
         throw new AssertionError(result);
     }
 
     /**
-     * An isolated leader may not know yet that there is a new leader with more records. So an offset beyond its own end
-     * is refused only after a majority has confirmed its leadership: the refusal can make a consumer reset its
-     * position.
+     * An isolated leader may not know yet that a new leader has more records. OFFSET_OUT_OF_RANGE can make a consumer
+     * reset its position, so it is returned only after a quorum has confirmed the leadership.
      */
     private CompletableFuture<Fetched<StoredBatches>> confirmedBeyond(
-            LocalPartition partition, FetchRequest.Target target, FetchResult.Refused no) {
+            LocalPartition partition, FetchRequest.Target target, FetchResult.Refused error) {
         return partition
                 .endOffset()
                 .copy()
-                .orTimeout(CONFIRMED_WITHIN.toMillis(), TimeUnit.MILLISECONDS)
+                .orTimeout(CONFIRMATION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .handle((end, failure) -> {
                     if (end == null) {
                         Refusal unconfirmed = Refusal.of(
                                 ErrorCode.READ_UNAVAILABLE,
                                 "offset " + target.offset() + " of " + routing.name(target.partition())
                                         + " is beyond what this node has, and no majority confirms that it still leads");
-                        return refused(target, unconfirmed, no);
+                        return refused(target, unconfirmed, error);
                     }
                     return end < target.offset()
-                            ? refused(target, no.refusal(), no)
-                            : Fetched.withoutRecords(target.partition(), Optional.empty(), end, no.logStartOffset());
+                            ? refused(target, error.refusal(), error)
+                            : Fetched.withoutRecords(target.partition(), Optional.empty(), end, error.logStartOffset());
                 });
     }
 
-    private Fetched<StoredBatches> refused(FetchRequest.Target target, Refusal refusal, FetchResult.Refused no) {
+    private Fetched<StoredBatches> refused(FetchRequest.Target target, Refusal refusal, FetchResult.Refused error) {
         return Fetched.withoutRecords(
                 target.partition(),
                 Optional.of(routing.failure(target.partition(), refusal)),
-                no.highWatermark(),
-                no.logStartOffset());
+                error.highWatermark(),
+                error.logStartOffset());
     }
 
-    private CompletableFuture<Fetched<StoredBatches>> notHere(FetchRequest.Target target) {
+    private CompletableFuture<Fetched<StoredBatches>> noReplica(FetchRequest.Target target) {
         refused = true;
         return routing.noReplica(target.partition())
                 .thenApply(failure -> Fetched.withoutRecords(target.partition(), Optional.of(failure), 0, 0));

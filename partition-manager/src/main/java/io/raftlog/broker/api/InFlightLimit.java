@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Limits the unanswered bytes of raftlog's own producers, on the node and in each partition. They pause when they are refused,
- * and their sequence numbers keep later batches from overtaking.
+ * Limits the in-flight bytes of raftlog's own producers, per node and per partition. These producers back off after
+ * BUSY, and their sequence numbers keep later batches from overtaking.
  *
  * <p>Thread-safe.
  */
 final class InFlightLimit {
-    /** So that one slow partition does not take the whole node's share. */
+    /** Keeps one slow partition from using the whole node's budget. */
     private static final long MAX_PARTITION_BYTES = 16 << 20;
 
     private final ByteBudget node;
@@ -24,7 +24,7 @@ final class InFlightLimit {
         node = new ByteBudget(maxNodeBytes);
     }
 
-    /** Reserves {@code bytes}, or returns why not. Where nothing is reserved yet, more than the limit is allowed. */
+    /** Reserves {@code bytes}, or returns why it cannot. An empty budget grants any amount. */
     synchronized Optional<Refusal> tryAcquire(PartitionId partition, long bytes) {
         long pending = partitions.getOrDefault(partition, 0L);
         if (pending > 0 && pending + bytes > MAX_PARTITION_BYTES) {
@@ -32,7 +32,7 @@ final class InFlightLimit {
                     ErrorCode.BUSY,
                     pending + " bytes are waiting to be replicated, the limit is " + MAX_PARTITION_BYTES));
         }
-        if (!node.tryTake(bytes)) {
+        if (!node.tryAcquire(bytes)) {
             return Optional.of(new Refusal(
                     ErrorCode.BUSY,
                     "this node holds as many unanswered bytes of producers as it may",
@@ -43,7 +43,7 @@ final class InFlightLimit {
     }
 
     synchronized void release(PartitionId partition, long bytes) {
-        node.giveBack(bytes);
+        node.release(bytes);
         partitions.computeIfPresent(partition, (id, pending) -> pending == bytes ? null : pending - bytes);
     }
 }

@@ -21,20 +21,19 @@ import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
 
 /**
- * Appends batches, and holds them for a short time while their partition has no leader. Then this replica appends them
- * as soon as it becomes leader, or their producer is told the new leader. Without this, the producer would try one node
- * after the other during the election, and lose time in its own backoff.
+ * Appends batches, and briefly holds them while their partition has no leader. They are appended if this replica wins
+ * the election, and redirected otherwise. This saves the producer from trying one node after another, with a backoff
+ * each time.
  *
  * <p>Thread-safe.
  */
 public final class PendingAppends {
 
     /**
-     * After a wait that ended without a leader, batches of that partition are refused at once for so long. A producer
-     * that gives up then knows that its records were not written; for batches that still wait here, the outcome would
-     * be unknown.
+     * After a wait has timed out, batches for that partition fail at once for this long. A producer that gives up then
+     * knows that its records were not written; the outcome of a waiting batch would be unknown.
      */
-    private static final Duration NO_PATIENCE = Duration.ofSeconds(30);
+    private static final Duration FAIL_FAST_PERIOD = Duration.ofSeconds(30);
 
     /** How batches are appended to a partition. */
     interface Append {
@@ -47,15 +46,15 @@ public final class PendingAppends {
     private final Duration timeout;
     private final RequestTimer timer;
     private final Executor executor;
-    private final Set<PartitionId> waitedForInVain = ConcurrentHashMap.newKeySet();
-    /** For each partition with waiting batches: completes when the latest of them have been handed to the partition. */
-    private final Map<PartitionId, CompletableFuture<List<CompletableFuture<AppendResult>>>> latest =
+    private final Set<PartitionId> timedOutPartitions = ConcurrentHashMap.newKeySet();
+    /** For each partition with waiting batches, completes when the last of them has been passed to the partition. */
+    private final Map<PartitionId, CompletableFuture<List<CompletableFuture<AppendResult>>>> tails =
             new ConcurrentHashMap<>();
 
     /**
-     * @param inFlight once half of it is used, nothing waits, so that partitions with a leader still get their share
-     * @param timeout how long the first batches wait at most; those behind them do not wait longer
-     * @param executor continues with batches that waited
+     * @param inFlight no batch waits once half of it is used, so that partitions with a leader keep their share
+     * @param timeout how long the first batches wait; those behind them wait no longer than that
+     * @param executor appends the batches that have waited
      */
     public PendingAppends(
             Routing routing,
@@ -81,36 +80,36 @@ public final class PendingAppends {
      * again, they would be appended twice.
      */
     List<CompletableFuture<AppendResult>> append(LocalPartition partition, List<ByteBuffer> batches, Append append) {
-        boolean inSequence =
+        boolean idempotent =
                 batches.stream().noneMatch(batch -> RecordBatch.of(batch).producerId() == RecordBatch.NO_PRODUCER_ID);
-        if (!inSequence) {
+        if (!idempotent) {
             return append.to(partition, batches);
         }
-        if (latest.containsKey(partition.id())) {
-            return inFlight.isHalfTaken() && !isWritable(partition)
-                    ? Collections.nCopies(batches.size(), CompletableFuture.completedFuture(noRoom(partition)))
-                    : appendInTurn(partition, batches, append, CompletableFuture.completedFuture(null));
+        if (tails.containsKey(partition.id())) {
+            return inFlight.isHalfUsed() && !isWritable(partition)
+                    ? Collections.nCopies(batches.size(), CompletableFuture.completedFuture(queueFull(partition)))
+                    : enqueue(partition, batches, append, CompletableFuture.completedFuture(null));
         }
         List<CompletableFuture<AppendResult>> results = append.to(partition, batches);
-        return allFoundNoLeader(results) && !waitedForInVain.contains(partition.id()) && mayWait(partition)
-                ? appendInTurn(partition, batches, append, awaitLeader(partition))
+        return allFoundNoLeader(results) && !timedOutPartitions.contains(partition.id()) && mayWait(partition)
+                ? enqueue(partition, batches, append, awaitLeader(partition))
                 : results;
     }
 
     /** @param leader awaited if no other batches of the partition wait */
-    private List<CompletableFuture<AppendResult>> appendInTurn(
+    private List<CompletableFuture<AppendResult>> enqueue(
             LocalPartition partition, List<ByteBuffer> batches, Append append, CompletableFuture<Void> leader) {
-        CompletableFuture<List<CompletableFuture<AppendResult>>> appended = latest.compute(
+        CompletableFuture<List<CompletableFuture<AppendResult>>> appended = tails.compute(
                 partition.id(),
                 (id, before) -> (before == null ? leader : before)
                         .handleAsync((done, failure) -> append.to(partition, batches), executor));
-        appended.whenComplete((done, failure) -> latest.remove(partition.id(), appended));
+        appended.whenComplete((done, failure) -> tails.remove(partition.id(), appended));
         return IntStream.range(0, batches.size())
                 .mapToObj(i -> appended.thenCompose(results -> results.get(i)))
                 .toList();
     }
 
-    private static AppendResult noRoom(LocalPartition partition) {
+    private static AppendResult queueFull(LocalPartition partition) {
         return new AppendResult.Refused(Refusal.of(
                 ErrorCode.NOT_LEADER,
                 "this node does not lead partition " + partition.id() + ", and no more batches may wait for a leader"));
@@ -121,15 +120,15 @@ public final class PendingAppends {
     }
 
     private boolean mayWait(LocalPartition partition) {
-        return !inFlight.isHalfTaken() && routing.isLeaderless(partition);
+        return !inFlight.isHalfUsed() && routing.isLeaderless(partition);
     }
 
     /** Completes when the partition has a leader, or when its batches may wait no longer. */
     private CompletableFuture<Void> awaitLeader(LocalPartition partition) {
         return leaders.await(partition, () -> isWritable(partition) || !mayWait(partition), timeout)
                 .thenAccept(inTime -> {
-                    if (!inTime && waitedForInVain.add(partition.id())) {
-                        timer.after(NO_PATIENCE, () -> waitedForInVain.remove(partition.id()));
+                    if (!inTime && timedOutPartitions.add(partition.id())) {
+                        timer.after(FAIL_FAST_PERIOD, () -> timedOutPartitions.remove(partition.id()));
                     }
                 });
     }

@@ -9,11 +9,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
 /**
- * One fetch until it is answered: looks for records, and if there are too few bytes, waits for a high watermark to advance
- * and looks again. Records are read only once there are enough.
+ * A fetch in progress. If a round finds too few bytes, it waits for a high watermark to advance and runs another round.
+ * Records are read only once there are enough.
  *
- * <p>Its rounds run one at a time on the executor. A high watermark, the timer or a cancellation may end the wait from
- * any thread.
+ * <p>Rounds run one at a time on the executor. A high watermark, the timer or a cancellation may end the wait from any
+ * thread.
  */
 final class PendingFetch<B> {
     private final FetchRequest request;
@@ -25,9 +25,7 @@ final class PendingFetch<B> {
     private volatile boolean expired;
     private volatile Runnable wake = () -> {};
 
-    /**
-     * @param delivery makes the reply from what was found, on the executor
-     */
+    /** @param delivery creates the reply from the batches that were found, on the executor */
     PendingFetch(
             FetchRequest request,
             FetchRound.Order order,
@@ -54,17 +52,17 @@ final class PendingFetch<B> {
                 wake.run();
             });
         }
-        executor.execute(this::look);
+        executor.execute(this::run);
         return reply;
     }
 
-    private void look() {
+    private void run() {
         if (reply.isDone()) {
             return;
         }
         FetchRound round = new FetchRound(request, order, routing);
         try {
-            round.look();
+            round.run();
         } catch (RuntimeException | Error e) {
             round.close();
             reply.completeExceptionally(e);
@@ -79,9 +77,9 @@ final class PendingFetch<B> {
     }
 
     private void finish(FetchRound round) {
-        CompletableFuture<List<FetchReply.Fetched<StoredBatches>>> answers = round.answers();
-        Executor here = answers.isDone() ? Runnable::run : executor;
-        answers.thenApplyAsync(all -> delivery.apply(new FetchReply<>(all, round::close)), here)
+        CompletableFuture<List<FetchReply.Fetched<StoredBatches>>> results = round.results();
+        Executor continuation = results.isDone() ? Runnable::run : executor;
+        results.thenApplyAsync(all -> delivery.apply(new FetchReply<>(all, round::close)), continuation)
                 .whenComplete((ready, failure) -> {
                     if (failure != null) {
                         round.close();
@@ -97,7 +95,7 @@ final class PendingFetch<B> {
         Runnable wakeOnce = () -> {
             if (woken.compareAndSet(false, true)) {
                 watermarks.forEach(moved -> moved.cancel(false));
-                executor.execute(this::look);
+                executor.execute(this::run);
             }
         };
         wake = wakeOnce;

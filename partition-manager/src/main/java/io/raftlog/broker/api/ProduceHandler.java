@@ -192,7 +192,7 @@ public final class ProduceHandler {
 
     /** The bytes of all unacknowledged batches. */
     public long inFlightBytes() {
-        return inFlight.taken();
+        return inFlight.usedBytes();
     }
 
     /** Sequence numbers keep the order by themselves, and a fence would only delay the retries. */
@@ -288,7 +288,7 @@ public final class ProduceHandler {
         Optional<Refusal> refusal = result.refusal().or(() -> noSpace);
         ByteBuffer batch = result instanceof Valid valid ? valid.batch() : sent;
         if (refusal.isEmpty()) {
-            inFlight.take(batch.remaining());
+            inFlight.acquire(batch.remaining());
         }
         return new Admission(
                 logAppendTime && refusal.isEmpty() ? RecordBatch.of(batch).withLogAppendTime(clock.millis()) : batch,
@@ -307,7 +307,7 @@ public final class ProduceHandler {
                             partition, admitted.stream().map(Admission::batch).toList(), append)
                     .iterator();
         } catch (RuntimeException e) {
-            admitted.forEach(admission -> inFlight.giveBack(admission.bytes()));
+            admitted.forEach(admission -> inFlight.release(admission.bytes()));
             throw e;
         }
         return admissions.stream()
@@ -331,7 +331,7 @@ public final class ProduceHandler {
         int bytes = admission.bytes();
         int records = RecordBatch.of(admission.batch()).count();
         return appended.whenComplete((result, failure) -> {
-                    inFlight.giveBack(bytes);
+                    inFlight.release(bytes);
                     if (result instanceof Appended done && !done.duplicate()) {
                         meter.appended(partition.id(), bytes, records, System.nanoTime() - startNanos);
                     }

@@ -11,12 +11,13 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
- * Describes the Raft group of the metadata. Only its leader knows how far the replicas are, so other nodes ask it.
+ * Describes the Raft group of the metadata. Only its leader knows the replicas' progress, so other nodes forward the
+ * request.
  *
  * <p>Thread-safe.
  *
  * @param status of this node's replica; empty while it has none
- * @param remote asks another node for its {@link #local()}
+ * @param remote calls {@link #local()} on another node
  */
 public record QuorumHandler(
         Supplier<Optional<RaftGroupStatus>> status,

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Whether this node accepts requests: only once its metadata is up to date, and no longer when it stops.
+ * Whether this node accepts requests: from when its metadata has caught up until it begins to stop.
  *
  * <p>Thread-safe.
  */
@@ -26,12 +26,12 @@ public final class ServingGate {
         this(List::of);
     }
 
-    /** @param notices what the node reports in its status; while it starts, they say what it waits for */
+    /** @param notices the node's status notices; while it starts, they say what it waits for */
     public ServingGate(Supplier<List<StatusNotice>> notices) {
         this.notices = notices;
     }
 
-    /** The metadata is up to date. Has no effect after {@link #stop}. */
+    /** Opens the gate. Has no effect after {@link #stop}. */
     public synchronized void open() {
         if (phase == Phase.STARTING) {
             phase = Phase.SERVING;
@@ -49,7 +49,7 @@ public final class ServingGate {
             case STARTING -> Optional.of(starting());
             case STOPPING ->
                 Optional.of(
-                        new Refusal(ErrorCode.NOT_READY, "the node is stopping", "ask another node of the cluster"));
+                        new Refusal(ErrorCode.NOT_READY, "the node is stopping", "use another node of the cluster"));
         };
     }
 

@@ -3,7 +3,7 @@ package io.raftlog.broker.metrics;
 import io.raftlog.broker.api.GroupHandler;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.api.ServingGate;
-import io.raftlog.broker.listener.http.HttpAnswer;
+import io.raftlog.broker.listener.http.HttpPage;
 import io.raftlog.broker.storage.DiskSpaceGuard;
 import io.raftlog.protocol.v1.GetMetadataRequest;
 import io.raftlog.protocol.v1.GetMetadataResponse;
@@ -49,12 +49,12 @@ public final class MetricsPage {
         this.groupMeters = new GroupMeters(gauges, metrics.registry());
     }
 
-    public CompletableFuture<HttpAnswer> answer() {
+    public CompletableFuture<HttpPage> answer() {
         GetNodeStatusResponse status = handlers.nodeStatus().handle();
         return groups(status)
                 .thenCombine(
                         handlers.metadata().describe(GetMetadataRequest.getDefaultInstance()),
-                        (reports, cluster) -> new HttpAnswer(200, PROMETHEUS, text(status, reports, cluster)));
+                        (reports, cluster) -> new HttpPage(200, PROMETHEUS, text(status, reports, cluster)));
     }
 
     private synchronized CompletableFuture<List<GroupReport>> groups(GetNodeStatusResponse status) {

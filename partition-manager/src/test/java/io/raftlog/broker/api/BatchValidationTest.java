@@ -31,38 +31,38 @@ class BatchValidationTest {
 
     private final Deque<Runnable> tasks = new ArrayDeque<>();
     private final BatchValidation validation = new BatchValidation(tasks::add, VALUE_BYTES * 3 / 2);
-    /** The timestamps of the batches that were passed on, which serve as their names. */
-    private final List<Long> passedOn = new ArrayList<>();
+    /** The timestamps of the forwarded batches, which identify them. */
+    private final List<Long> forwarded = new ArrayList<>();
 
-    private final List<CompletableFuture<String>> answers = new ArrayList<>();
+    private final List<CompletableFuture<String>> pending = new ArrayList<>();
 
     @Test
     void aBatchWaitsForTheCompressedOneBeforeItInItsPartitionOnly() {
         send(0, 1, CompressionCodec.GZIP, AS_SENT);
         send(0, 2, CompressionCodec.NONE, AS_SENT);
         send(1, 3, CompressionCodec.NONE, AS_SENT);
-        assertThat(passedOn).containsExactly(3L);
+        assertThat(forwarded).containsExactly(3L);
 
         runTasks();
         send(0, 4, CompressionCodec.NONE, AS_SENT);
 
-        assertThat(passedOn).containsExactly(3L, 1L, 2L, 4L);
+        assertThat(forwarded).containsExactly(3L, 1L, 2L, 4L);
     }
 
     @Test
-    void batchesThatGrowWaitUntilEarlierOnesAreAnswered() {
+    void batchesThatGrowWaitUntilEarlierOnesComplete() {
         var first = send(0, 1, CompressionCodec.ZSTD, UNCOMPRESSED);
         send(0, 2, CompressionCodec.ZSTD, UNCOMPRESSED);
         send(0, 3, CompressionCodec.ZSTD, UNCOMPRESSED);
         send(0, 4, CompressionCodec.NONE, UNCOMPRESSED);
         runTasks();
-        assertThat(passedOn).containsExactly(1L, 2L);
+        assertThat(forwarded).containsExactly(1L, 2L);
 
-        answers.get(0).complete("appended");
+        pending.get(0).complete("appended");
         runTasks();
 
         assertThat(first).isCompletedWithValue("appended");
-        assertThat(passedOn).containsExactly(1L, 2L, 3L, 4L);
+        assertThat(forwarded).containsExactly(1L, 2L, 3L, 4L);
     }
 
     @Test
@@ -76,22 +76,22 @@ class BatchValidationTest {
         runTasks();
 
         assertThat(failed.get(0)).isCompletedExceptionally();
-        assertThat(passedOn).containsExactly(2L);
+        assertThat(forwarded).containsExactly(2L);
     }
 
     private CompletableFuture<String> send(int partition, long timestamp, CompressionCodec codec, BatchRules rules) {
         return validation
                 .validate(partition(partition), List.of(batch(timestamp, codec)), rules, (sent, results) -> {
                     assertThat(results.get(0).refusal()).isEmpty();
-                    passedOn.add(timestamp);
-                    var answer = new CompletableFuture<String>();
-                    answers.add(answer);
-                    return List.of(answer);
+                    forwarded.add(timestamp);
+                    var result = new CompletableFuture<String>();
+                    pending.add(result);
+                    return List.of(result);
                 })
                 .get(0);
     }
 
-    /** The latest first, as threads may. */
+    /** Runs the newest task first, as a thread pool may. */
     private void runTasks() {
         while (!tasks.isEmpty()) {
             tasks.removeLast().run();

@@ -25,7 +25,7 @@ class FetchHandlerTest {
     private final FetchHandler handler = node.fetch(MAX_BYTES);
 
     @Test
-    void whatIsThereIsAnsweredAtOnce() {
+    void availableRecordsAreReturnedAtOnce() {
         first.append(MemoryNode.batch(100));
 
         try (FetchReply<ByteBuffer> reply = handler.read(request(10_000, 1, 0)).join()) {
@@ -61,22 +61,22 @@ class FetchHandlerTest {
     }
 
     @Test
-    void afterItsTimeAFetchIsAnsweredWithWhatIsThere() {
+    void afterMaxWaitAFetchReturnsTheAvailableRecords() {
         CompletableFuture<FetchReply<ByteBuffer>> waiting = handler.read(request(10_000, 1_000, 0));
         first.append(MemoryNode.batch(600));
 
-        node.timePasses();
+        node.runTimers();
 
         assertThat(bytes(waiting.join(), 0)).isBetween(600, 800);
     }
 
     @Test
-    void aFetchWithoutMaxWaitIsAnsweredAtOnce() {
+    void aFetchWithoutMaxWaitReturnsAtOnce() {
         assertThat(bytes(handler.read(request(0, 1, 0)).join(), 0)).isZero();
     }
 
     @Test
-    void aLeaderThatStepsDownTellsTheWaitingFetch() {
+    void aWaitingFetchFailsWhenTheLeaderStepsDown() {
         CompletableFuture<FetchReply<ByteBuffer>> waiting = handler.read(request(10_000, 1, 0));
 
         first.loseLeadershipTo(2);
@@ -109,7 +109,7 @@ class FetchHandlerTest {
 
     /** An isolated leader may lack records that the consumer has read from the new leader. */
     @Test
-    void whatIsBeyondALeadersEndIsOutOfRangeOnlyIfAMajoritySaysSo() {
+    void anOffsetBeyondTheEndIsOutOfRangeOnlyIfAQuorumConfirmsTheLeader() {
         first.append(MemoryNode.batch(100));
         FetchRequest request = new FetchRequest(
                 Duration.ofSeconds(10), 1, MAX_BYTES, List.of(new FetchRequest.Target(first.id(), 9, MAX_BYTES)));
@@ -123,7 +123,7 @@ class FetchHandlerTest {
     }
 
     @Test
-    void withRoomForOnePartitionOnlyAllGetTheirTurn() {
+    void noPartitionStarvesIfOnlyOneFitsIntoAResponse() {
         for (int partition = 0; partition < 3; partition++) {
             node.host(orders.partitionId(partition)).append(MemoryNode.batch(900_000));
         }
@@ -133,7 +133,7 @@ class FetchHandlerTest {
             try (FetchReply<ByteBuffer> reply =
                     handler.read(request(0, 1, 0, 1, 2)).join()) {
                 IntStream.range(0, 3)
-                        .filter(place -> bytes(reply, place) > 800_000)
+                        .filter(index -> bytes(reply, index) > 800_000)
                         .forEach(served::add);
             }
         }
@@ -142,7 +142,7 @@ class FetchHandlerTest {
     }
 
     @Test
-    void anAnswerIsHardlyLargerThanAskedFor() {
+    void aResponseExceedsMaxBytesByAtMostOneBatch() {
         for (int partition = 0; partition < 3; partition++) {
             node.host(orders.partitionId(partition)).append(MemoryNode.batch(400_000));
         }
@@ -156,7 +156,7 @@ class FetchHandlerTest {
 
         FetchReply<ByteBuffer> reply = handler.read(request).join();
 
-        assertThat(IntStream.range(0, 3).map(place -> bytes(reply, place)).sum())
+        assertThat(IntStream.range(0, 3).map(index -> bytes(reply, index)).sum())
                 .isLessThan(500_000 + 401_000);
     }
 
@@ -176,22 +176,22 @@ class FetchHandlerTest {
     }
 
     @Test
-    void answersCountAgainstTheBudgetUntilTheyAreClosed() {
+    void repliesCountAgainstTheBudgetUntilTheyAreClosed() {
         first.append(MemoryNode.batch(900_000));
         FetchReply<ByteBuffer> reply = handler.read(request(0, 1, 0)).join();
-        long whileSending = node.fetchMemory.taken();
+        long whileSending = node.fetchMemory.usedBytes();
 
         reply.close();
         reply.close();
 
         assertThat(whileSending).isEqualTo(bytes(reply, 0));
-        assertThat(node.fetchMemory.taken()).isZero();
+        assertThat(node.fetchMemory.usedBytes()).isZero();
     }
 
     @Test
-    void withoutBudgetAFetchIsToldToTryAgain() {
+    void withoutBudgetAFetchFailsWithBusy() {
         first.append(MemoryNode.batch(100));
-        assertThat(node.fetchMemory.tryTake(MemoryNode.FETCH_MEMORY)).isTrue();
+        assertThat(node.fetchMemory.tryAcquire(MemoryNode.FETCH_MEMORY)).isTrue();
 
         assertThat(code(handler.read(request(0, 1, 0)).join(), 0)).isEqualTo(ErrorCode.BUSY);
     }
@@ -199,7 +199,7 @@ class FetchHandlerTest {
     @Test
     void recordsThatAreLeftInTheirFilesNeedNoBudgetAndAreKeptUntilTheReplyIsClosed() {
         first.append(MemoryNode.batch(100));
-        assertThat(node.fetchMemory.tryTake(MemoryNode.FETCH_MEMORY)).isTrue();
+        assertThat(node.fetchMemory.tryAcquire(MemoryNode.FETCH_MEMORY)).isTrue();
 
         FetchReply<StoredBatches> reply = handler.find(request(0, 1, 0)).join();
 
@@ -218,11 +218,11 @@ class FetchHandlerTest {
 
         assertThat(node.pendingAlarms()).isZero();
         assertThat(first.waiting()).isZero();
-        assertThat(node.fetchMemory.taken()).isZero();
+        assertThat(node.fetchMemory.usedBytes()).isZero();
     }
 
     @Test
-    void nonsenseIsRefused() {
+    void anInvalidFetchIsRefusedAndAnEmptyOneReturnsAtOnce() {
         assertThat(code(
                         handler.read(new FetchRequest(
                                         Duration.ZERO, 1, -1, List.of(new FetchRequest.Target(first.id(), 0, 1))))
@@ -245,12 +245,12 @@ class FetchHandlerTest {
                         .toList());
     }
 
-    private static int bytes(FetchReply<ByteBuffer> reply, int place) {
-        assertThat(reply.partitions().get(place).failure()).isEmpty();
-        return reply.partitions().get(place).batches().remaining();
+    private static int bytes(FetchReply<ByteBuffer> reply, int index) {
+        assertThat(reply.partitions().get(index).failure()).isEmpty();
+        return reply.partitions().get(index).batches().remaining();
     }
 
-    private static ErrorCode code(FetchReply<ByteBuffer> reply, int place) {
-        return reply.partitions().get(place).failure().orElseThrow().code();
+    private static ErrorCode code(FetchReply<ByteBuffer> reply, int index) {
+        return reply.partitions().get(index).failure().orElseThrow().code();
     }
 }

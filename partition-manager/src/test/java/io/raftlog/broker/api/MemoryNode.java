@@ -63,8 +63,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Node 1 of a cluster of three without network, disk or clock: handlers with a real metadata state machine and
- * partitions in memory. Everything runs on the calling thread; time only passes when told to.
+ * Node 1 of a cluster of three, without network, disk or clock. It has a real metadata state machine and partitions in
+ * memory. Everything runs on the calling thread, and time advances only in {@link #runTimers}.
  */
 public final class MemoryNode implements LocalPartitions, MetadataGroup, RequestTimer {
     public static final int NODE = 1;
@@ -231,7 +231,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     }
 
     /** Advances the clock by 50 ms, and runs all scheduled actions whatever their delay. */
-    public void timePasses() {
+    public void runTimers() {
         nanos += TimeUnit.MILLISECONDS.toNanos(50);
         List<Runnable> now = List.copyOf(due);
         due.clear();

@@ -45,7 +45,7 @@ public final class MemoryPartition implements LocalPartition {
     public final List<Integer> appends = new ArrayList<>();
     /** Transactions that got a marker; the log has none. */
     public final List<TransactionEnd> ended = new ArrayList<>();
-    /** How often records were read, and how many answers have not been closed. */
+    /** How often records were read, and how many results are not closed. */
     public final AtomicInteger reads = new AtomicInteger();
 
     public final AtomicInteger open = new AtomicInteger();
@@ -72,12 +72,12 @@ public final class MemoryPartition implements LocalPartition {
             return CompletableFuture.completedFuture(new AppendResult.Refused(notLeader()));
         }
         RecordBatch batch = RecordBatch.of(bytes);
-        CompletableFuture<AppendResult> answer = new CompletableFuture<>();
+        CompletableFuture<AppendResult> result = new CompletableFuture<>();
         heldBack.add(() -> {
             long base = highWatermark;
             log.add(new Stored(batch, base));
             highWatermark += batch.offsets();
-            answer.complete(new AppendResult.Appended(base, false, 0, batch.logAppendTime()));
+            result.complete(new AppendResult.Appended(base, false, 0, batch.logAppendTime()));
             List<CompletableFuture<Void>> woken = List.copyOf(waiting);
             waiting.clear();
             woken.forEach(one -> one.complete(null));
@@ -85,7 +85,7 @@ public final class MemoryPartition implements LocalPartition {
         if (!holdBack) {
             release();
         }
-        return answer;
+        return result;
     }
 
     @Override
@@ -128,8 +128,8 @@ public final class MemoryPartition implements LocalPartition {
         int bytes = 0;
         for (Stored stored : log) {
             int size = stored.batch().sizeInBytes();
-            boolean wanted = stored.baseOffset() + stored.batch().offsets() > offset;
-            if (wanted && (bytes == 0 ? maxBytes > 0 : bytes + size <= maxBytes)) {
+            boolean included = stored.baseOffset() + stored.batch().offsets() > offset;
+            if (included && (bytes == 0 ? maxBytes > 0 : bytes + size <= maxBytes)) {
                 batches.add(stored);
                 bytes += size;
             }
@@ -137,7 +137,7 @@ public final class MemoryPartition implements LocalPartition {
         ByteBuffer found = ByteBuffer.allocate(bytes);
         batches.forEach(stored -> stored.copyTo(found));
         return new FetchResult.Fetched(
-                highWatermark, 0, new Found(StoredBatches.inMemory(found.flip())), highWatermark, List.of());
+                highWatermark, 0, new CountedBatches(StoredBatches.inMemory(found.flip())), highWatermark, List.of());
     }
 
     @Override
@@ -153,9 +153,9 @@ public final class MemoryPartition implements LocalPartition {
 
     @Override
     public synchronized CompletableFuture<Void> leadershipChange() {
-        CompletableFuture<Void> news = new CompletableFuture<>();
-        waiting.add(news);
-        return news;
+        CompletableFuture<Void> change = new CompletableFuture<>();
+        waiting.add(change);
+        return change;
     }
 
     public synchronized int waiting() {
@@ -234,11 +234,11 @@ public final class MemoryPartition implements LocalPartition {
                 leaderId == 1, leaderId == 1, leaderId, EPOCH, logStart, highWatermark, highWatermark, 0, List.of()));
     }
 
-    /** Counts what becomes of them. */
-    private final class Found implements StoredBatches {
+    /** Counts reads and closes. */
+    private final class CountedBatches implements StoredBatches {
         private final StoredBatches batches;
 
-        Found(StoredBatches batches) {
+        CountedBatches(StoredBatches batches) {
             this.batches = batches;
             open.incrementAndGet();
         }

@@ -23,7 +23,7 @@ class OffsetsAndIdsTest {
     private final ProducerIds ids = node.producerIds;
 
     @Test
-    void offsetsAreFoundByTheirMeaning() {
+    void offsetsAreFoundByPositionAndTimestamp() {
         partition.append(MemoryNode.batch(10));
         partition.append(MemoryNode.batch(10));
 
@@ -34,7 +34,7 @@ class OffsetsAndIdsTest {
     }
 
     @Test
-    void aLeaderThatCannotConfirmThatItLeadsTellsNothingThatMovesAConsumer() {
+    void aLeaderWithoutAQuorumReturnsNoOffsets() {
         partition.confirmsLeadership = false;
 
         assertThat(MemoryNode.refusal(offsets.handle(partition.id(), new OffsetPosition.Latest()))
@@ -47,7 +47,7 @@ class OffsetsAndIdsTest {
     }
 
     @Test
-    void aFollowerSaysWhereTheLeaderIs() {
+    void aFollowerRedirectsToTheLeader() {
         partition.loseLeadershipTo(2);
 
         var refused = MemoryNode.failure(offsets.handle(partition.id(), new OffsetPosition.Earliest()));
@@ -58,19 +58,19 @@ class OffsetsAndIdsTest {
     }
 
     @Test
-    void producerIdsAreGivenOnceAndCostTheGroupOneEntryForAThousand() {
-        Set<Long> given = new HashSet<>();
+    void producerIdsAreUniqueAndAllocatedInBlocksOfAThousand() {
+        Set<Long> allocated = new HashSet<>();
 
         for (int i = 0; i < 2_500; i++) {
-            given.add(ids.next().join());
+            allocated.add(ids.next().join());
         }
 
-        assertThat(given).hasSize(2_500);
+        assertThat(allocated).hasSize(2_500);
         assertThat(node.proposed).hasSize(3);
     }
 
     @Test
-    void afterAFailureTheNextProducerAsksAgain() {
+    void aFailedAllocationIsRetriedForTheNextProducer() {
         node.failure = Optional.of(TimeoutException::new);
         ErrorCode failed = MemoryNode.refusal(ids.next()).code();
         node.failure = Optional.empty();

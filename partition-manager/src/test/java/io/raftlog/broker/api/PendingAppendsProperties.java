@@ -14,7 +14,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.Size;
 
 class PendingAppendsProperties {
-    private static final int LOOKS = 4;
+    private static final int POLLS = 4;
     private static final int OTHER_NODE = 3;
 
     private enum Step {
@@ -33,8 +33,8 @@ class PendingAppendsProperties {
     void noBatchOvertakesAnotherAndNoneWaitsForEver(@ForAll @Size(max = 50) List<Step> steps) {
         Producer producer = new Producer();
         steps.forEach(producer::take);
-        for (int look = 0; look <= LOOKS; look++) {
-            producer.node.timePasses();
+        for (int poll = 0; poll <= POLLS; poll++) {
+            producer.node.runTimers();
             while (!producer.tasks.isEmpty()) {
                 producer.tasks.remove().run();
             }
@@ -43,35 +43,35 @@ class PendingAppendsProperties {
         producer.take(Step.SEND);
 
         assertThat(producer.appended).isSorted();
-        assertThat(producer.answers).allMatch(CompletableFuture::isDone);
+        assertThat(producer.results).allMatch(CompletableFuture::isDone);
     }
 
-    /** Its node has many threads: they continue in any order with what has waited. */
+    /** A producer whose node runs queued tasks in any order, as a thread pool may. */
     private static final class Producer {
         final MemoryNode node = new MemoryNode();
         final MemoryPartition partition = node.host(node.topic("orders", 1).partitionId(0));
         final Deque<Runnable> tasks = new ArrayDeque<>();
         final PendingAppends appends = new PendingAppends(
-                node.routing, node.leaders(tasks::add), node.inFlight, Duration.ofMillis(50 * LOOKS), node, tasks::add);
+                node.routing, node.leaders(tasks::add), node.inFlight, Duration.ofMillis(50 * POLLS), node, tasks::add);
         final List<Integer> appended = new ArrayList<>();
-        final List<CompletableFuture<AppendResult>> answers = new ArrayList<>();
+        final List<CompletableFuture<AppendResult>> results = new ArrayList<>();
 
         private void take(Step step) {
             switch (step) {
-                case SEND -> send(answers.size());
+                case SEND -> send(results.size());
                 case LEAD -> partition.loseLeadershipTo(MemoryNode.NODE);
                 case LOSE_LEADER -> partition.loseLeadershipTo(0);
                 case FOLLOW -> partition.loseLeadershipTo(OTHER_NODE);
-                case PASS_TIME -> node.timePasses();
+                case PASS_TIME -> node.runTimers();
                 case RUN_OLDEST_TASK -> run(tasks.pollFirst());
                 case RUN_NEWEST_TASK -> run(tasks.pollLast());
-                case FILL_MEMORY -> node.inFlight.tryTake(MemoryNode.IN_FLIGHT - node.inFlight.taken());
-                case FREE_MEMORY -> node.inFlight.giveBack(node.inFlight.taken());
+                case FILL_MEMORY -> node.inFlight.tryAcquire(MemoryNode.IN_FLIGHT - node.inFlight.usedBytes());
+                case FREE_MEMORY -> node.inFlight.release(node.inFlight.usedBytes());
             }
         }
 
         private void send(int number) {
-            answers.addAll(appends.append(partition, List.of(MemoryNode.batch(10, 7)), (to, batches) -> {
+            results.addAll(appends.append(partition, List.of(MemoryNode.batch(10, 7)), (to, batches) -> {
                 if (partition.leaderId == MemoryNode.NODE) {
                     appended.add(number);
                 }

@@ -30,21 +30,21 @@ import org.junit.jupiter.api.Test;
 class ProduceHandlerTest {
     private final MemoryNode node = new MemoryNode();
     private final RegisteredTopic orders = node.topic("orders", 2);
-    private final ProduceHandler patient = node.produce(Duration.ofMillis(150), Optional::empty);
+    private final ProduceHandler withLeaderWait = node.produce(Duration.ofMillis(150), Optional::empty);
     private final ProduceHandler handler = node.produce(Duration.ZERO, Optional::empty);
 
     @Test
-    void aBatchIsAppendedAndItsBytesAreGivenBack() {
+    void aBatchIsAppendedAndItsBytesAreReleased() {
         var first = handle(orders.partitionId(0), MemoryNode.batch(10)).join();
         var second = handle(orders.partitionId(0), MemoryNode.batch(10)).join();
 
         assertThat(first.baseOffset()).isZero();
         assertThat(second.baseOffset()).isEqualTo(1);
-        assertThat(node.inFlight.taken()).isZero();
+        assertThat(node.inFlight.usedBytes()).isZero();
     }
 
     @Test
-    void aBatchThatIsBrokenIsRefusedBeforeItIsProposed() {
+    void aCorruptBatchIsRefusedBeforeItIsProposed() {
         ByteBuffer broken = MemoryNode.batch(10);
         broken.put(broken.limit() - 1, (byte) ~broken.get(broken.limit() - 1));
 
@@ -55,7 +55,7 @@ class ProduceHandlerTest {
     }
 
     @Test
-    void theTopicsOwnLimitHolds() {
+    void maxMessageBytesOfTheTopicIsEnforced() {
         node.apply(
                 Commands.alterTopic(orders.id(), Map.of("max.message.bytes", "2048"), Set.of(), 0, false, List.of()));
 
@@ -78,7 +78,7 @@ class ProduceHandlerTest {
         assertThat(node.host(orders.partitionId(0)).largestTimestamp())
                 .hasValueSatisfying(largest -> assertThat(largest.timestamp()).isEqualTo(now));
         assertThat(appended.logAppendTime()).isEqualTo(now);
-        assertThat(node.inFlight.taken()).isZero();
+        assertThat(node.inFlight.usedBytes()).isZero();
     }
 
     @Test
@@ -93,21 +93,21 @@ class ProduceHandlerTest {
         node.apply(Commands.raiseLevel(
                 Format.NEWEST_LEVEL, node.images.latest().nodes().keySet()));
 
-        var answer = handler.copy(orders.partitionId(0), List.of(gap, dated(CompressionCodec.GZIP, 0, 1)))
+        var result = handler.copy(orders.partitionId(0), List.of(gap, dated(CompressionCodec.GZIP, 0, 1)))
                 .join();
 
-        assertThat(answer).isEqualTo(1_000_002L);
+        assertThat(result).isEqualTo(1_000_002L);
         assertThat(node.host(orders.partitionId(0)).largestTimestamp())
                 .hasValueSatisfying(largest -> assertThat(largest.timestamp()).isEqualTo(1));
-        assertThat(node.inFlight.taken()).isZero();
+        assertThat(node.inFlight.usedBytes()).isZero();
     }
 
     @Test
     void aRequestWithTooManyCopiesOrNoneIsRefused() {
         for (int count : new int[] {0, 1001}) {
-            var answer = handler.copy(orders.partitionId(0), Collections.nCopies(count, MemoryNode.batch(10)));
+            var result = handler.copy(orders.partitionId(0), Collections.nCopies(count, MemoryNode.batch(10)));
 
-            assertThat(MemoryNode.refusal(answer).message())
+            assertThat(MemoryNode.refusal(result).message())
                     .isEqualTo(count + " batches in one request, not 1 to 1000");
         }
     }
@@ -126,7 +126,7 @@ class ProduceHandlerTest {
         assertThat(refusal.code()).isEqualTo(ErrorCode.INVALID_TIMESTAMP);
         assertThat(refusal.message()).contains("\"orders\"", "2026-01-01T01:00:00.001Z", "3600000 ms after");
         assertThat(refusal.hint()).contains("topic alter orders --set message.timestamp.after.max.ms=");
-        assertThat(node.inFlight.taken()).isZero();
+        assertThat(node.inFlight.usedBytes()).isZero();
         node.apply(Commands.alterTopic(
                 orders.id(),
                 Map.of("message.timestamp.after.max.ms", "" + Long.MAX_VALUE),
@@ -140,7 +140,7 @@ class ProduceHandlerTest {
     }
 
     @Test
-    void anOldTimestampIsRefusedWhereTheTopicSaysSo() {
+    void anOldTimestampIsRefusedIfTheTopicLimitsIt() {
         long now = node.now.toEpochMilli();
         assertThat(handle(orders.partitionId(0), dated(CompressionCodec.NONE, 0))
                         .join())
@@ -195,7 +195,7 @@ class ProduceHandlerTest {
     }
 
     @Test
-    void beyondTheNodesBudgetBatchesAreRefusedUntilOthersAreAnswered() {
+    void aboveTheNodesBudgetBatchesAreRefusedUntilOthersComplete() {
         MemoryPartition partition = node.host(orders.partitionId(0));
         partition.holdBack = true;
         CompletableFuture<AppendResult.Appended> held = handle(orders.partitionId(0), MemoryNode.batch(600_000));
@@ -244,7 +244,7 @@ class ProduceHandlerTest {
     }
 
     @Test
-    void theRetryOfAnIdempotentProducerIsTakenAtOnce() {
+    void theRetryOfAnIdempotentProducerIsNotFenced() {
         PartitionId id = orders.partitionId(0);
         var order = new AppendOrder();
         node.host(id).loseLeadershipTo(3);
@@ -273,7 +273,7 @@ class ProduceHandlerTest {
     }
 
     @Test
-    void aFollowerSaysWhereTheLeaderIs() {
+    void aFollowerRedirectsToTheLeader() {
         node.host(orders.partitionId(0)).loseLeadershipTo(3);
 
         var refused = MemoryNode.failure(handle(orders.partitionId(0), MemoryNode.batch(10)));
@@ -287,7 +287,7 @@ class ProduceHandlerTest {
     }
 
     @Test
-    void aFullLeaderTakesNothingAndAFullFollowerSendsToTheLeader() {
+    void withAFullDiskALeaderRefusesAndAFollowerRedirects() {
         Refusal full = Refusal.of(ErrorCode.STORAGE_FULL, "too little space");
         ProduceHandler onFullDisk = node.produce(Duration.ZERO, () -> Optional.of(full));
         node.host(orders.partitionId(1)).loseLeadershipTo(3);
@@ -319,23 +319,24 @@ class ProduceHandlerTest {
     void batchesThatArriveWithoutALeaderAreAppendedOnceThisReplicaLeads() {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
-        var answers = patient.append(orders.partitionId(0), List.of(sequenced(10), sequenced(10)));
-        assertThat(answers).noneMatch(CompletableFuture::isDone);
+        var results = withLeaderWait.append(orders.partitionId(0), List.of(sequenced(10), sequenced(10)));
+        assertThat(results).noneMatch(CompletableFuture::isDone);
         node.host(orders.partitionId(0)).loseLeadershipTo(MemoryNode.NODE);
 
-        assertThat(answers.get(0).join().baseOffset()).isZero();
-        assertThat(answers.get(1).join().baseOffset()).isEqualTo(1);
-        assertThat(node.inFlight.taken()).isZero();
+        assertThat(results.get(0).join().baseOffset()).isZero();
+        assertThat(results.get(1).join().baseOffset()).isEqualTo(1);
+        assertThat(node.inFlight.usedBytes()).isZero();
     }
 
     @Test
     void batchesThatWaitForALeaderAreRedirectedToTheNewOne() {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
-        var answer =
-                patient.append(orders.partitionId(0), List.of(sequenced(10))).get(0);
+        var result = withLeaderWait
+                .append(orders.partitionId(0), List.of(sequenced(10)))
+                .get(0);
         node.host(orders.partitionId(0)).loseLeadershipTo(3);
-        assertThat(MemoryNode.failure(answer).leader())
+        assertThat(MemoryNode.failure(result).leader())
                 .hasValueSatisfying(leader -> assertThat(leader.nodeId()).isEqualTo(3));
     }
 
@@ -344,32 +345,38 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(0)).loseLeadershipTo(3);
         node.suspected.add(3);
 
-        var answer =
-                patient.append(orders.partitionId(0), List.of(sequenced(10))).get(0);
+        var result = withLeaderWait
+                .append(orders.partitionId(0), List.of(sequenced(10)))
+                .get(0);
         for (int i = 0; i < 3; i++) {
-            assertThat(answer).isNotDone();
-            node.timePasses();
+            assertThat(result).isNotDone();
+            node.runTimers();
         }
 
-        assertThat(MemoryNode.refusal(answer).code()).isEqualTo(ErrorCode.NOT_LEADER);
+        assertThat(MemoryNode.refusal(result).code()).isEqualTo(ErrorCode.NOT_LEADER);
         assertThat(node.host(orders.partitionId(0)).waiting()).isZero();
-        var next = patient.append(orders.partitionId(0), List.of(sequenced(10))).get(0);
+        var next = withLeaderWait
+                .append(orders.partitionId(0), List.of(sequenced(10)))
+                .get(0);
         assertThat(MemoryNode.refusal(next).code())
-                .as("who gives up now must know that nothing happened")
+                .as("a producer that gives up now must know that nothing was written")
                 .isEqualTo(ErrorCode.NOT_LEADER);
-        node.timePasses();
-        assertThat(patient.append(orders.partitionId(0), List.of(sequenced(10))).get(0))
+        node.runTimers();
+        assertThat(withLeaderWait
+                        .append(orders.partitionId(0), List.of(sequenced(10)))
+                        .get(0))
                 .isNotDone();
     }
 
     @Test
-    void whatHasNoSequenceCouldBeAppendedTwiceAndDoesNotWait() {
+    void aBatchWithoutSequenceNumbersDoesNotWaitForALeader() {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
-        var answer = patient.append(orders.partitionId(0), List.of(MemoryNode.batch(10)))
+        var result = withLeaderWait
+                .append(orders.partitionId(0), List.of(MemoryNode.batch(10)))
                 .get(0);
 
-        assertThat(MemoryNode.refusal(answer).code()).isEqualTo(ErrorCode.NOT_LEADER);
+        assertThat(MemoryNode.refusal(result).code()).isEqualTo(ErrorCode.NOT_LEADER);
     }
 
     private static ByteBuffer sequenced(int valueBytes) {
@@ -380,19 +387,22 @@ class ProduceHandlerTest {
     void batchesThatWaitForALeaderDoNotBlockOtherPartitions() {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
-        var first = patient.append(orders.partitionId(0), List.of(sequenced(600_000)))
+        var first = withLeaderWait
+                .append(orders.partitionId(0), List.of(sequenced(600_000)))
                 .get(0);
 
         assertThat(MemoryNode.refusal(first).code()).isEqualTo(ErrorCode.NOT_LEADER);
     }
 
     @Test
-    void whatFindsNoRoomBehindWaitingBatchesIsRefusedAtOnce() {
+    void aBatchThatDoesNotFitBehindWaitingOnesIsRefusedAtOnce() {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
-        var small =
-                patient.append(orders.partitionId(0), List.of(sequenced(10))).get(0);
-        var large = patient.append(orders.partitionId(0), List.of(sequenced(600_000)))
+        var small = withLeaderWait
+                .append(orders.partitionId(0), List.of(sequenced(10)))
+                .get(0);
+        var large = withLeaderWait
+                .append(orders.partitionId(0), List.of(sequenced(600_000)))
                 .get(0);
         assertThat(MemoryNode.refusal(large).code()).isEqualTo(ErrorCode.NOT_LEADER);
         node.host(orders.partitionId(0)).loseLeadershipTo(MemoryNode.NODE);
@@ -411,12 +421,12 @@ class ProduceHandlerTest {
     }
 
     @Test
-    void whatThisNodeHasNotHeardOfIsUnknownOnlyOnceTheMetadataGroupWasAsked() {
+    void aPartitionIsUnknownOnlyIfAFreshImageLacksIt() {
         PartitionId noSuchPartition = orders.partitionId(2);
         PartitionId noSuchTopic = new PartitionId(PartitionId.toTopicId(new UUID(5, 0)), 0);
 
         Refusal partition = MemoryNode.refusal(handle(noSuchPartition, MemoryNode.batch(10)));
-        node.timePasses();
+        node.runTimers();
         Refusal topic = MemoryNode.refusal(handle(noSuchTopic, MemoryNode.batch(10)));
 
         assertThat(partition.code()).isEqualTo(ErrorCode.UNKNOWN_PARTITION);
@@ -429,16 +439,16 @@ class ProduceHandlerTest {
     }
 
     @Test
-    void ofBatchesThatComeTogetherABrokenOneIsRefusedAloneAndTheOthersEnterInOrder() {
+    void aCorruptBatchFailsAloneAndItsNeighboursAreAppendedInOrder() {
         ByteBuffer broken = MemoryNode.batch(10);
         broken.put(broken.limit() - 1, (byte) (broken.get(broken.limit() - 1) ^ 1));
 
-        var answers =
+        var results =
                 handler.append(orders.partitionId(0), List.of(MemoryNode.batch(10), broken, MemoryNode.batch(10)));
 
-        assertThat(answers.get(0).join().baseOffset()).isZero();
-        assertThat(MemoryNode.refusal(answers.get(1)).code()).isEqualTo(ErrorCode.CORRUPT_BATCH);
-        assertThat(answers.get(2).join().baseOffset()).isEqualTo(1);
+        assertThat(results.get(0).join().baseOffset()).isZero();
+        assertThat(MemoryNode.refusal(results.get(1)).code()).isEqualTo(ErrorCode.CORRUPT_BATCH);
+        assertThat(results.get(2).join().baseOffset()).isEqualTo(1);
     }
 
     private CompletableFuture<AppendResult.Appended> handle(PartitionId id, ByteBuffer batch) {

@@ -64,7 +64,7 @@ class TopicHandlersTest {
     }
 
     @Test
-    void aDryRunTellsWhatWouldBeAndChangesNothing() {
+    void aDryRunDescribesTheResultAndChangesNothing() {
         TopicInfo described = create("orders", true).join();
 
         assertThat(described.getPartitionsList()).hasSize(6);
@@ -73,7 +73,7 @@ class TopicHandlersTest {
     }
 
     @Test
-    void whatTheGroupDidNotAnswerIsUnknownAndWhatItRejectedDidNotHappen() {
+    void aTimedOutProposalHasAnUnknownOutcomeAndARejectedOneDidNotHappen() {
         node.failure = Optional.of(TimeoutException::new);
         Refusal unknown = MemoryNode.refusal(create("orders", false));
         node.failure = Optional.of(() -> new ProposalRejectedException("no leader", new Exception("none")));
@@ -116,12 +116,12 @@ class TopicHandlersTest {
     }
 
     @Test
-    void anUnknownTopicIsRefusedWithNamesThatAreClose() {
+    void anUnknownTopicIsRefusedWithSimilarNames() {
         node.topic("orders", 1);
 
         Refusal altered = MemoryNode.refusal(
                 topics.alter(AlterTopicRequest.newBuilder().setName("order").build(), List.of()));
-        node.timePasses();
+        node.runTimers();
         Refusal deleted = MemoryNode.refusal(topics.delete("order", false));
 
         assertThat(List.of(altered, deleted)).allSatisfy(refusal -> {
@@ -131,7 +131,7 @@ class TopicHandlersTest {
     }
 
     @Test
-    void metadataTellsLeadersAndNamesWhatIsUnknown() {
+    void metadataHasLeadersAndAnErrorForEachUnknownTopic() {
         node.topic("orders", 1);
 
         GetMetadataResponse cluster = describe(List.of("orders", "order")).join();
@@ -145,7 +145,7 @@ class TopicHandlersTest {
     }
 
     @Test
-    void withoutTheGroupMetadataIsStillAnsweredFromTheCopy() {
+    void withoutTheMetadataGroupTheLocalCopyIsServed() {
         node.topic("orders", 1);
         node.failure = Optional.of(TimeoutException::new);
 
@@ -154,12 +154,12 @@ class TopicHandlersTest {
     }
 
     @Test
-    void manyWhoAskForAFreshCopyShareTwoRounds() {
+    void concurrentRequestsForAFreshImageShareTwoBarriers() {
         for (int i = 0; i < 100; i++) {
             describe(List.of("unknown"));
         }
-        node.timePasses();
-        node.timePasses();
+        node.runTimers();
+        node.runTimers();
 
         assertThat(node.proposed).hasSize(2);
     }

@@ -31,45 +31,45 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 final class CallLimits extends ServerStreamTracer.Factory implements AutoCloseable {
-    private static final Duration LONGEST_CALL = Duration.ofMinutes(1);
-    private static final long MOST_OF_ONE_CONNECTION = 64 << 20;
-    private static final long LEAST_IN_ALL = 128 << 20;
-    /** If the total is exceeded, connections with no more than this are not cancelled. */
-    private static final long FAIR = 1 << 20;
+    private static final Duration CALL_TIMEOUT = Duration.ofMinutes(1);
+    private static final long MAX_CONNECTION_BYTES = 64 << 20;
+    private static final long MIN_TOTAL_LIMIT_BYTES = 128 << 20;
+    /** Connections that buffer no more than this are not cancelled when the total limit is exceeded. */
+    private static final long FAIR_SHARE_BYTES = 1 << 20;
 
-    private final Duration longest;
-    private final long mostOfOneConnection;
-    private final long mostInAll;
-    private final AtomicLong heldInAll = new AtomicLong();
+    private final Duration timeout;
+    private final long maxConnectionBytes;
+    private final long maxTotalBytes;
+    private final AtomicLong totalBuffered = new AtomicLong();
     private final Map<SocketAddress, Connection> connections = new ConcurrentHashMap<>();
-    private final ScheduledThreadPoolExecutor clock =
+    private final ScheduledThreadPoolExecutor scheduler =
             new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raftlog-call-limits"));
 
     /** A connection with at least one call. */
     private static final class Connection {
-        private final AtomicLong held = new AtomicLong();
+        private final AtomicLong buffered = new AtomicLong();
         /** Changed only inside the map's atomic operations. */
         private int calls;
     }
 
     CallLimits() {
         this(
-                LONGEST_CALL,
-                MOST_OF_ONE_CONNECTION,
-                Math.max(LEAST_IN_ALL, Runtime.getRuntime().maxMemory() / 4));
+                CALL_TIMEOUT,
+                MAX_CONNECTION_BYTES,
+                Math.max(MIN_TOTAL_LIMIT_BYTES, Runtime.getRuntime().maxMemory() / 4));
     }
 
-    CallLimits(Duration longest, long mostOfOneConnection, long mostInAll) {
-        this.longest = longest;
-        this.mostOfOneConnection = mostOfOneConnection;
-        this.mostInAll = mostInAll;
+    CallLimits(Duration timeout, long maxConnectionBytes, long maxTotalBytes) {
+        this.timeout = timeout;
+        this.maxConnectionBytes = maxConnectionBytes;
+        this.maxTotalBytes = maxTotalBytes;
         // Nearly every call ends long before its time limit.
-        clock.setRemoveOnCancelPolicy(true);
+        scheduler.setRemoveOnCancelPolicy(true);
     }
 
     /** Partial requests and unsent responses, in bytes. */
-    long held() {
-        return heldInAll.get();
+    long buffered() {
+        return totalBuffered.get();
     }
 
     @Override
@@ -79,7 +79,7 @@ final class CallLimits extends ServerStreamTracer.Factory implements AutoCloseab
 
     @Override
     public void close() {
-        clock.shutdownNow();
+        scheduler.shutdownNow();
     }
 
     /** Guarded by its own lock. */
@@ -87,16 +87,16 @@ final class CallLimits extends ServerStreamTracer.Factory implements AutoCloseab
         private Context.@Nullable CancellableContext context;
         private @Nullable SocketAddress caller;
         private @Nullable Connection connection;
-        private @Nullable Future<?> end;
-        private boolean answersCount;
+        private @Nullable Future<?> timeoutTask;
+        private boolean countsResponses;
         private boolean closed;
-        private long held;
+        private long buffered;
         /** Bytes of the message that is being received. */
         private long received;
 
         @Override
-        public synchronized Context filterContext(Context given) {
-            Context.CancellableContext cancellable = given.withCancellation();
+        public synchronized Context filterContext(Context parent) {
+            Context.CancellableContext cancellable = parent.withCancellation();
             context = cancellable;
             return cancellable;
         }
@@ -109,24 +109,24 @@ final class CallLimits extends ServerStreamTracer.Factory implements AutoCloseab
             SocketAddress from = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
             if (from != null) {
                 connection = connections.compute(from, (address, known) -> {
-                    Connection one = known == null ? new Connection() : known;
-                    one.calls++;
-                    one.held.addAndGet(held);
-                    return one;
+                    Connection entry = known == null ? new Connection() : known;
+                    entry.calls++;
+                    entry.buffered.addAndGet(buffered);
+                    return entry;
                 });
                 caller = from;
             }
             MethodDescriptor<?, ?> method = call.getMethodDescriptor();
             if (method.getType() == MethodDescriptor.MethodType.UNARY) {
-                answersCount = !method.getFullMethodName()
+                countsResponses = !method.getFullMethodName()
                         .equals(BrokerGrpc.getFetchMethod().getFullMethodName());
-                end = later(() -> breakOff("not over after " + longest.toSeconds() + " s"));
+                timeoutTask = scheduleTimeout(() -> cancel("not over after " + timeout.toSeconds() + " s"));
             }
         }
 
-        private @Nullable Future<?> later(Runnable action) {
+        private @Nullable Future<?> scheduleTimeout(Runnable action) {
             try {
-                return clock.schedule(action, longest.toMillis(), TimeUnit.MILLISECONDS);
+                return scheduler.schedule(action, timeout.toMillis(), TimeUnit.MILLISECONDS);
             } catch (RejectedExecutionException stopping) {
                 return null;
             }
@@ -135,51 +135,53 @@ final class CallLimits extends ServerStreamTracer.Factory implements AutoCloseab
         @Override
         public synchronized void inboundWireSize(long bytes) {
             received += bytes;
-            hold(bytes);
+            addBuffered(bytes);
         }
 
         @Override
         public synchronized void inboundMessageRead(int number, long wireSize, long uncompressedSize) {
-            hold(-received);
+            addBuffered(-received);
             received = 0;
         }
 
         @Override
         public synchronized void outboundWireSize(long bytes) {
-            if (answersCount) {
-                hold(bytes);
+            if (countsResponses) {
+                addBuffered(bytes);
             }
         }
 
-        private void hold(long bytes) {
+        private void addBuffered(long bytes) {
             if (closed) {
                 return;
             }
-            held += bytes;
-            long inAll = heldInAll.addAndGet(bytes);
-            long ofConnection = connection == null ? 0 : connection.held.addAndGet(bytes);
-            if (bytes > 0 && (ofConnection > mostOfOneConnection || (inAll > mostInAll && ofConnection > FAIR))) {
-                breakOff("its connection has " + ofConnection + " bytes buffered here");
+            buffered += bytes;
+            long total = totalBuffered.addAndGet(bytes);
+            long ofConnection = connection == null ? 0 : connection.buffered.addAndGet(bytes);
+            if (bytes > 0
+                    && (ofConnection > maxConnectionBytes
+                            || (total > maxTotalBytes && ofConnection > FAIR_SHARE_BYTES))) {
+                cancel("its connection has " + ofConnection + " bytes buffered here");
             }
         }
 
         /** gRPC resets the stream of a call at its deadline, even if data is still waiting to be sent. */
-        private synchronized void breakOff(String why) {
+        private synchronized void cancel(String reason) {
             if (context != null) {
-                context.cancel(new TimeoutException(why));
+                context.cancel(new TimeoutException(reason));
             }
         }
 
         @Override
         public synchronized void streamClosed(Status status) {
             closed = true;
-            heldInAll.addAndGet(-held);
+            totalBuffered.addAndGet(-buffered);
             if (connection != null && caller != null) {
-                connection.held.addAndGet(-held);
+                connection.buffered.addAndGet(-buffered);
                 connections.computeIfPresent(caller, (address, known) -> --known.calls == 0 ? null : known);
             }
-            if (end != null) {
-                end.cancel(false);
+            if (timeoutTask != null) {
+                timeoutTask.cancel(false);
             }
             if (context != null) {
                 context.cancel(null);

@@ -21,7 +21,7 @@ final class CallerErrorLogFilter {
     private CallerErrorLogFilter() {}
 
     /** Applies to the whole process, from now on. */
-    static void keepOutOfTheLog() {
+    static void install() {
         LOGGERS.forEach(logger -> logger.setLevel(Level.SEVERE));
     }
 }

@@ -16,15 +16,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Answers unreadable messages with the caller's error: {@code INVALID_ARGUMENT}, or {@code RESOURCE_EXHAUSTED} for one
- * that is too large after decompression. gRPC itself answers {@code UNKNOWN} and logs a stack trace each time, so any
+ * Reports an unreadable message as the caller's error: {@code INVALID_ARGUMENT}, or {@code RESOURCE_EXHAUSTED} if it is
+ * too large after decompression. gRPC itself would return {@code UNKNOWN} and log a stack trace each time, so any
  * caller could fill the disk.
  */
 final class MessageGuard {
     private MessageGuard() {}
 
     /** Takes the place of a message that could not be read. */
-    private record Unreadable(Status why) {}
+    private record Unreadable(Status status) {}
 
     static ServerServiceDefinition around(ServerServiceDefinition service, Api api) {
         List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();
@@ -40,12 +40,12 @@ final class MessageGuard {
     private static <Q, A> ServerMethodDefinition<Object, A> around(ServerMethodDefinition<Q, A> method, Api api) {
         MethodDescriptor<Q, A> descriptor = method.getMethodDescriptor();
         return ServerMethodDefinition.create(
-                descriptor.toBuilder(new Reading<>(descriptor), descriptor.getResponseMarshaller())
+                descriptor.toBuilder(new GuardedMarshaller<>(descriptor), descriptor.getResponseMarshaller())
                         .build(),
                 new Handler<>(method.getServerCallHandler(), api));
     }
 
-    private record Reading<Q>(MethodDescriptor<Q, ?> method) implements MethodDescriptor.Marshaller<Object> {
+    private record GuardedMarshaller<Q>(MethodDescriptor<Q, ?> method) implements MethodDescriptor.Marshaller<Object> {
         @Override
         public InputStream stream(Object value) {
             throw new UnsupportedOperationException("a node does not send requests here");
@@ -65,9 +65,9 @@ final class MessageGuard {
             }
         }
 
-        private Unreadable unreadable(Throwable why) {
+        private Unreadable unreadable(Throwable cause) {
             return new Unreadable(Status.INVALID_ARGUMENT.withDescription(
-                    "not a request of " + method.getFullMethodName() + ": " + why.getMessage()));
+                    "not a request of " + method.getFullMethodName() + ": " + cause.getMessage()));
         }
     }
 
@@ -108,9 +108,9 @@ final class MessageGuard {
                 refused = true;
                 api.countMalformed(
                         String.valueOf(call.getMethodDescriptor().getBareMethodName()),
-                        unreadable.why().getCode().name());
-                call.close(unreadable.why(), new Metadata());
-                // Tells the handler of an earlier message of this call that it was cancelled.
+                        unreadable.status().getCode().name());
+                call.close(unreadable.status(), new Metadata());
+                // The handler of an earlier message of this call must see the cancellation.
                 guarded.onCancel();
             } else {
                 super.onMessage(message);

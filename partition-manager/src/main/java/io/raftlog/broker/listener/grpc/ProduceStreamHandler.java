@@ -15,15 +15,15 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One producer's stream. It requests the next message only while unanswered bytes, unanswered batches and unread
- * responses stay below their limits. Beyond a limit the producer has to wait (back-pressure).
+ * One producer's stream. It requests the next message only while in-flight bytes, in-flight batches and unread
+ * responses are below their limits (back-pressure).
  *
- * <p>gRPC calls it from one thread at a time; responses come from any thread and are written under the lock.
+ * <p>gRPC calls it from one thread at a time. Responses come from any thread and are written under the lock.
  */
 final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
-    private static final int MOST_UNANSWERED = 4096;
-    private static final int MOST_BATCHES = 64;
-    /** Memory of a request besides its batch. */
+    private static final int MAX_IN_FLIGHT = 4096;
+    private static final int MAX_BATCHES = 64;
+    /** The memory that a batch takes in addition to its bytes. */
     private static final int OVERHEAD_BYTES = 256;
 
     private final Api api;
@@ -32,9 +32,9 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
     private final ServerCallStreamObserver<ProduceResponse> out;
     private final int maxBytes;
     private long bytes;
-    private int unanswered;
-    private boolean nextAskedFor;
-    private boolean noMoreRequests;
+    private int inFlight;
+    private boolean nextRequested;
+    private boolean halfClosed;
     private boolean closed;
 
     ProduceStreamHandler(
@@ -54,22 +54,22 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
     ProduceStreamHandler open() {
         out.disableAutoRequest();
         out.setOnCancelHandler(this::close);
-        out.setOnReadyHandler(this::askForNext);
-        askForNext();
+        out.setOnReadyHandler(this::requestNext);
+        requestNext();
         return this;
     }
 
     @Override
     public void onNext(ProduceRequest request) {
         int count = request.getBatchesCount();
-        if (count == 0 || count > MOST_BATCHES) {
-            refuse(count + " batches in one request, not 1 to " + MOST_BATCHES);
+        if (count == 0 || count > MAX_BATCHES) {
+            refuse(count + " batches in one request, not 1 to " + MAX_BATCHES);
             return;
         }
         synchronized (this) {
-            nextAskedFor = false;
+            nextRequested = false;
             request.getBatchesList().forEach(batch -> bytes += weight(batch));
-            unanswered += count;
+            inFlight += count;
         }
         api.call(endpoint, caller, request)
                 .exceptionally(failure -> Collections.nCopies(count, CompletableFuture.failedFuture(failure)))
@@ -78,14 +78,14 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
                         int weight = weight(request.getBatches(i));
                         long correlationId = request.getCorrelationId() + i;
                         results.get(i)
-                                .whenComplete((appended, failure) -> answer(
+                                .whenComplete((appended, failure) -> respond(
                                         weight,
                                         (failure == null ? response(appended) : response(failure))
                                                 .setCorrelationId(correlationId)
                                                 .build()));
                     }
                 });
-        askForNext();
+        requestNext();
     }
 
     private static int weight(ByteString batch) {
@@ -93,17 +93,17 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
     }
 
     /** Ends the stream: an invalid request has no batches to which an error could be matched. */
-    private synchronized void refuse(String why) {
+    private synchronized void refuse(String reason) {
         if (!closed) {
             closed = true;
             api.countMalformed(endpoint.name(), Status.Code.INVALID_ARGUMENT.name());
-            out.onError(Status.INVALID_ARGUMENT.withDescription(why).asRuntimeException());
+            out.onError(Status.INVALID_ARGUMENT.withDescription(reason).asRuntimeException());
         }
     }
 
     @Override
     public synchronized void onCompleted() {
-        noMoreRequests = true;
+        halfClosed = true;
         completeIfDone();
     }
 
@@ -112,25 +112,20 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
         close();
     }
 
-    private synchronized void answer(int weight, ProduceResponse response) {
+    private synchronized void respond(int weight, ProduceResponse response) {
         bytes -= weight;
-        unanswered--;
+        inFlight--;
         if (closed) {
             return;
         }
         out.onNext(response);
         completeIfDone();
-        askForNext();
+        requestNext();
     }
 
-    private synchronized void askForNext() {
-        if (!nextAskedFor
-                && !noMoreRequests
-                && !closed
-                && bytes < maxBytes
-                && unanswered < MOST_UNANSWERED
-                && out.isReady()) {
-            nextAskedFor = true;
+    private synchronized void requestNext() {
+        if (!nextRequested && !halfClosed && !closed && bytes < maxBytes && inFlight < MAX_IN_FLIGHT && out.isReady()) {
+            nextRequested = true;
             out.request(1);
         }
     }
@@ -140,7 +135,7 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
     }
 
     private synchronized void completeIfDone() {
-        if (noMoreRequests && unanswered == 0 && !closed) {
+        if (halfClosed && inFlight == 0 && !closed) {
             closed = true;
             out.onCompleted();
         }

@@ -1,4 +1,4 @@
-/** The gRPC front: converts between messages and request handlers. It makes no decisions. */
+/** The listener for raftlog's own clients. It translates between gRPC and the API, and decides nothing. */
 @NullMarked
 package io.raftlog.broker.listener.grpc;
 

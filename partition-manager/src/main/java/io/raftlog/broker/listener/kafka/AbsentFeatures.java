@@ -15,7 +15,7 @@ import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.DescribeUserScramCredentialsRequest;
 import org.jspecify.annotations.Nullable;
 
-/** Answers requests about what does not exist here as a Kafka does in which it is switched off. */
+/** Responds to requests for features that raftlog lacks, like a Kafka broker on which they are disabled. */
 final class AbsentFeatures {
     private static final String NO_USERS = "this version of raftlog has no users and no authentication";
 
@@ -62,8 +62,7 @@ final class AbsentFeatures {
                         .setExpiryTimestampMs(-1)));
         apis.refuse(Errors.UNSUPPORTED_SASL_MECHANISM, NO_USERS, ApiKeys.ALTER_USER_SCRAM_CREDENTIALS);
         apis.refuse(Errors.INVALID_REQUEST, "this version of raftlog has no quotas", ApiKeys.ALTER_CLIENT_QUOTAS);
-        // Tools guess a cluster's version from the requests that it names, and Kafka names these with share.version=0,
-        // too.
+        // Tools guess a cluster's version from its API keys, and Kafka lists these even with share.version=0.
         apis.refuse(
                 Errors.UNSUPPORTED_VERSION,
                 "this version of raftlog has no share groups",
@@ -78,9 +77,9 @@ final class AbsentFeatures {
                         new DescribeClientQuotasResponseData().setEntries(List.of())));
     }
 
-    /** @param asked null or empty for all users */
-    private static DescribeUserScramCredentialsResponseData credentials(@Nullable List<UserName> asked) {
-        List<UserName> users = asked == null ? List.of() : asked;
+    /** @param requested null or empty for all users */
+    private static DescribeUserScramCredentialsResponseData credentials(@Nullable List<UserName> requested) {
+        List<UserName> users = requested == null ? List.of() : requested;
         Set<String> duplicates = Duplicates.of(users, UserName::name);
         return new DescribeUserScramCredentialsResponseData()
                 .setResults(users.stream()

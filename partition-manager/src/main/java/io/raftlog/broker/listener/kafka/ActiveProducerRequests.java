@@ -21,7 +21,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeProducersRequest;
 
 /**
- * Tells which producers a partition remembers.
+ * Handles DescribeProducers.
  *
  * <p>Thread-safe.
  */

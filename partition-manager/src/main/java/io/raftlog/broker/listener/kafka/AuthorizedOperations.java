@@ -13,7 +13,10 @@ import static org.apache.kafka.common.acl.AclOperation.WRITE;
 
 import org.apache.kafka.common.acl.AclOperation;
 
-/** What a client may do with a resource (KIP-430). There are no access rules, so it may do all that applies to the type. */
+/**
+ * The operations that a client may perform on a resource (KIP-430). There are no ACLs yet, so these are all of the
+ * type's.
+ */
 enum AuthorizedOperations {
     CLUSTER(CREATE, ALTER, DESCRIBE, CLUSTER_ACTION, DESCRIBE_CONFIGS, ALTER_CONFIGS, IDEMPOTENT_WRITE),
     TOPIC(READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS),
@@ -29,8 +32,8 @@ enum AuthorizedOperations {
         this.bits = all;
     }
 
-    /** The field of an answer, which has a value only if the request asked for it. */
-    int field(boolean asked) {
-        return asked ? bits : Integer.MIN_VALUE;
+    /** The bit field for a response. It has a value only if the request includes authorized operations. */
+    int field(boolean requested) {
+        return requested ? bits : Integer.MIN_VALUE;
     }
 }

@@ -19,14 +19,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates the topics that clients ask for and that do not exist. Concurrent requests for a topic share one proposal and one wait
- * for its leaders.
+ * Creates the missing topics of Metadata requests. Concurrent requests for a topic share one proposal and one wait for
+ * leaders.
  *
  * <p>Thread-safe.
  */
 final class AutoTopicCreation {
     private static final Logger LOG = LoggerFactory.getLogger(AutoTopicCreation.class);
-    /** Metadata requests have no timeout of their own. The least patient clients wait for five seconds. */
+    /** Metadata requests carry no timeout. The shortest default among clients is five seconds. */
     private static final Duration LEADER_WAIT = Duration.ofSeconds(3);
 
     private final KafkaBackend backend;
@@ -63,7 +63,7 @@ final class AutoTopicCreation {
     private boolean isCreatable(String name) {
         MetadataImage image = backend.metadata().image();
         return TopicRules.checkNewName(name, image).isEmpty()
-                && TopicRequests.holderOfName(name, image).isEmpty();
+                && TopicRequests.collidingTopic(name, image).isEmpty();
     }
 
     private CompletableFuture<?> create(Caller caller, String name) {

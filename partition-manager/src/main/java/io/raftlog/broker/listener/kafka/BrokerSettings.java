@@ -17,8 +17,8 @@ import org.apache.kafka.server.config.ServerTopicConfigSynonyms;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of this node: those of its configuration file, and what holds here under the names of Kafka's brokers, which
- * consoles and Connect read. All are read-only. The empty name stands for the dynamic settings of all brokers: there are none.
+ * The broker configs of this node: its configuration file, and the equivalents under Kafka's names, which consoles and
+ * Connect read. All are read-only. The empty name stands for the cluster-wide dynamic configs, of which there are none.
  *
  * <p>Thread-safe.
  */

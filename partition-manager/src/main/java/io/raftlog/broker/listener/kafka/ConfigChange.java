@@ -45,7 +45,7 @@ record ConfigChange(List<Operation> operations, boolean replacesAll) {
         }
     }
 
-    /** Whether the result depends on what is set now. */
+    /** Whether the result depends on the current configs. */
     boolean isRelative() {
         return replacesAll
                 || operations.stream()
@@ -54,10 +54,10 @@ record ConfigChange(List<Operation> operations, boolean replacesAll) {
     }
 
     /**
-     * What is set after the change. The values are not validated.
+     * The configs after the change. The values are not validated.
      *
-     * @param set what is set before it
-     * @throws InvalidConfigurationException if elements are added to or removed from a setting that is no list
+     * @param set the configs before the change
+     * @throws InvalidConfigurationException if APPEND or SUBTRACT is applied to a config that is not a list
      */
     Map<String, String> applyTo(Map<String, String> set, ConfigDef definitions) {
         Map<String, String> after = new HashMap<>(replacesAll ? Map.of() : set);

@@ -34,7 +34,7 @@ import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 import org.apache.kafka.common.requests.ListConfigResourcesRequest;
 
 /**
- * Lists, shows and changes settings. Each type of resource has its {@link ConfigResources}.
+ * Handles the requests that list, describe and alter configs. Each resource type has its {@link ConfigResources}.
  *
  * <p>Thread-safe.
  */
@@ -69,13 +69,13 @@ final class ConfigRequests {
 
     private CompletableFuture<ListConfigResourcesResponseData> list(ListConfigResourcesRequest request) {
         Set<Byte> supported = request.supportedResourceTypes();
-        List<Byte> asked = request.data().resourceTypes();
-        if (!supported.containsAll(asked)) {
+        List<Byte> requested = request.data().resourceTypes();
+        if (!supported.containsAll(requested)) {
             return CompletableFuture.completedFuture(
                     new ListConfigResourcesResponseData().setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
         }
         return ApiResults.attempt(
-                () -> Futures.all((asked.isEmpty() ? supported : Set.copyOf(asked))
+                () -> Futures.all((requested.isEmpty() ? supported : Set.copyOf(requested))
                                 .stream()
                                         .sorted(Comparator.reverseOrder())
                                         .map(this::list)

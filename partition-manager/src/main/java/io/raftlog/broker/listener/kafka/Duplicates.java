@@ -5,7 +5,9 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Finds what a request names more than once. Kafka refuses all such entries, since their order means nothing. */
+/**
+ * Finds the entries that a request names more than once. Kafka refuses all of them, because their order has no meaning.
+ */
 final class Duplicates {
     private Duplicates() {}
 

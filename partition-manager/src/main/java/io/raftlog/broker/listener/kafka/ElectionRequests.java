@@ -22,8 +22,8 @@ import org.apache.kafka.common.requests.ElectLeadersRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers who wants the preferred leaders to lead. Each leader hands over to the preferred one by itself, once that has caught
- * up; the answer waits for it. An unclean election, which could lose records, is always refused.
+ * Handles ElectLeaders. Each leader transfers its leadership by itself once the preferred replica has caught up, so the
+ * response only waits for that. Unclean elections could lose records and are always refused.
  *
  * <p>Thread-safe.
  */
@@ -39,12 +39,12 @@ final class ElectionRequests {
         apis.<ElectLeadersRequest>serve(ApiKeys.ELECT_LEADERS, (context, request) -> elect(request));
     }
 
-    private CompletableFuture<ElectLeadersResponseData> elect(ElectLeadersRequest asking) {
-        ElectLeadersRequestData request = asking.data();
+    private CompletableFuture<ElectLeadersResponseData> elect(ElectLeadersRequest body) {
+        ElectLeadersRequestData request = body.data();
         boolean none =
                 request.topicPartitions() != null && request.topicPartitions().isEmpty();
         if (!none && Stream.of(ElectionType.values()).noneMatch(type -> type.value == request.electionType())) {
-            return CompletableFuture.completedFuture((ElectLeadersResponseData) asking.getErrorResponse(
+            return CompletableFuture.completedFuture((ElectLeadersResponseData) body.getErrorResponse(
                             new InvalidRequestException("unknown election type " + request.electionType()))
                     .data());
         }
@@ -66,7 +66,7 @@ final class ElectionRequests {
                 .thenApply(results -> new ElectLeadersResponseData().setReplicaElectionResults(results));
     }
 
-    /** @param all whether the request is for all partitions: then those where there is nothing to do are left out */
+    /** @param all whether the request is for all partitions; then those that need no election are omitted */
     private CompletableFuture<ReplicaElectionResult> elect(
             TopicPartitions topic, boolean all, boolean unclean, Duration timeout) {
         return Futures.all(topic.partitions().stream()

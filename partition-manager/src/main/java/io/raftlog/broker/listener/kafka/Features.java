@@ -53,11 +53,11 @@ record Features(int clusterLevel) {
                                 .setName(name)
                                 .setMinVersionLevel(level)
                                 .setMaxVersionLevel(level)));
-        // Clients believe what comes with a higher number.
+        // Clients adopt the features with the highest epoch.
         return response.setFinalizedFeaturesEpoch(clusterLevel);
     }
 
-    /** Succeeds if the request asks for the present levels. */
+    /** Succeeds only if the request names the current levels. */
     UpdateFeaturesResponseData update(UpdateFeaturesRequest request) {
         var response = new UpdateFeaturesResponseData().setErrorMessage(null);
         for (FeatureUpdateKey update : request.data().featureUpdates()) {

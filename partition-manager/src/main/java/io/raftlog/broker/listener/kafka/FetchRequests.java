@@ -35,32 +35,32 @@ import org.apache.kafka.common.requests.FetchResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves records.
+ * Handles Fetch.
  *
  * <p>Thread-safe.
  */
 final class FetchRequests extends KafkaEndpoint {
     private static final short HAS_TOPIC_ID = 13;
-    /** From this version on a refusal names the leader, and where it is (KIP-951). */
-    private static final short NAMES_LEADER = 16;
+    /** From this version on, an error includes the current leader and its address (KIP-951). */
+    private static final short HAS_CURRENT_LEADER = 16;
 
-    /** In all sessions. Each takes some 200 bytes. */
-    private static final int MOST_PARTITIONS = 100_000;
+    /** The limit for all sessions together. Each partition takes about 200 bytes. */
+    private static final int MAX_SESSION_PARTITIONS = 100_000;
 
     /** A partition of a request, and its part of the response. */
-    private record Wanted(PartitionId id, FetchPartition asked, PartitionData data) {
+    private record Entry(PartitionId id, FetchPartition requested, PartitionData data) {
         boolean isReadable() {
             return data.errorCode() == Errors.NONE.code() && !FetchResponse.isDivergingEpoch(data);
         }
 
         Target target() {
-            return new Target(id, asked.fetchOffset(), Math.max(1, asked.partitionMaxBytes()));
+            return new Target(id, requested.fetchOffset(), Math.max(1, requested.partitionMaxBytes()));
         }
     }
 
     private final KafkaBackend backend;
     private final FetchSessions sessions =
-            new FetchSessions(MOST_PARTITIONS, RandomGenerator.getDefault(), System::nanoTime);
+            new FetchSessions(MAX_SESSION_PARTITIONS, RandomGenerator.getDefault(), System::nanoTime);
 
     FetchRequests(KafkaBackend backend) {
         super(ApiKeys.FETCH);
@@ -86,15 +86,15 @@ final class FetchRequests extends KafkaEndpoint {
     private CompletableFuture<Reply> fetch(FetchRequest body, Errors refused) {
         FetchRequestData request = body.data();
         short version = body.version();
-        FetchSessions.Begun begun = sessions.begin(request, version >= HAS_TOPIC_ID);
-        if (begun instanceof FetchSessions.Refused invalid) {
+        FetchSessions.Lookup lookup = sessions.begin(request, version >= HAS_TOPIC_ID);
+        if (lookup instanceof FetchSessions.Refused invalid) {
             return CompletableFuture.completedFuture(Reply.of(
                     new FetchResponseData().setErrorCode(invalid.error().code())));
         }
-        FetchSession session = (FetchSession) begun;
+        FetchSession session = (FetchSession) lookup;
         var response = new FetchResponseData();
-        List<Wanted> wanted = new ArrayList<>();
-        for (FetchTopic topic : session.wanted()) {
+        List<Entry> entries = new ArrayList<>();
+        for (FetchTopic topic : session.topics()) {
             List<PartitionData> partitions = new ArrayList<>();
             for (FetchPartition partition : topic.partitions()) {
                 PartitionData data = new PartitionData()
@@ -112,7 +112,7 @@ final class FetchRequests extends KafkaEndpoint {
                 } else if (refused != Errors.NONE) {
                     setError(data, id.get(), refused, version, response);
                 } else {
-                    wanted.add(new Wanted(id.get(), partition, data));
+                    entries.add(new Entry(id.get(), partition, data));
                 }
             }
             response.responses()
@@ -122,12 +122,12 @@ final class FetchRequests extends KafkaEndpoint {
                             .setPartitions(partitions));
         }
         CompletableFuture<Reply> reply = new CompletableFuture<>();
-        CompletableFuture<?>[] validated = wanted.stream()
-                .filter(one -> one.asked().lastFetchedEpoch() >= 0)
-                .map(one -> validateLastFetchedEpoch(one, version, response))
+        CompletableFuture<?>[] validated = entries.stream()
+                .filter(entry -> entry.requested().lastFetchedEpoch() >= 0)
+                .map(entry -> validateLastFetchedEpoch(entry, version, response))
                 .toArray(CompletableFuture[]::new);
         CompletableFuture.allOf(validated)
-                .thenRun(() -> read(request, response, wanted, version, session, reply))
+                .thenRun(() -> read(request, response, entries, version, session, reply))
                 .exceptionally(failure -> {
                     reply.completeExceptionally(failure);
                     return null;
@@ -135,9 +135,9 @@ final class FetchRequests extends KafkaEndpoint {
         return reply;
     }
 
-    private Errors check(PartitionId id, FetchPartition asked, FetchRequestData request) {
+    private Errors check(PartitionId id, FetchPartition requested, FetchRequestData request) {
         // In a fetch, any negative epoch means none.
-        int epoch = Math.max(KafkaBackend.NO_LEADER_EPOCH, asked.currentLeaderEpoch());
+        int epoch = Math.max(KafkaBackend.NO_LEADER_EPOCH, requested.currentLeaderEpoch());
         Errors error = backend.checkLeaderEpoch(id, epoch);
         if (error != Errors.NONE || !FetchRequest.isValidBrokerId(FetchRequest.replicaId(request))) {
             return error;
@@ -146,36 +146,36 @@ final class FetchRequests extends KafkaEndpoint {
         return epoch == KafkaBackend.NO_LEADER_EPOCH ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.UNKNOWN_LEADER_EPOCH;
     }
 
-    /** Tells a client whose last record is not in this log where the two logs part (KIP-595). */
-    private CompletableFuture<?> validateLastFetchedEpoch(Wanted wanted, short version, FetchResponseData response) {
+    /** Reports the diverging epoch to a client whose last record is not in this log (KIP-595). */
+    private CompletableFuture<?> validateLastFetchedEpoch(Entry entry, short version, FetchResponseData response) {
         return ApiResults.attempt(
                         () -> backend.handlers()
                                 .listOffsets()
-                                .endOf(wanted.id(), wanted.asked().lastFetchedEpoch())
-                                .thenApply(end -> compareLogs(wanted, end.orElse(null))),
+                                .endOf(entry.id(), entry.requested().lastFetchedEpoch())
+                                .thenApply(end -> compareLogs(entry, end.orElse(null))),
                         error -> Errors.NOT_LEADER_OR_FOLLOWER)
                 .thenAccept(error -> {
                     if (error != Errors.NONE) {
-                        setError(wanted.data(), wanted.id(), error, version, response);
+                        setError(entry.data(), entry.id(), error, version, response);
                     }
                 });
     }
 
     /** Returns the partition's error, or sets the diverging epoch if there is one. */
-    private Errors compareLogs(Wanted wanted, @Nullable EpochEnd end) {
-        FetchPartition asked = wanted.asked();
-        Status status = backend.replicas().status(wanted.id()).orElse(null);
+    private Errors compareLogs(Entry entry, @Nullable EpochEnd end) {
+        FetchPartition requested = entry.requested();
+        Status status = backend.replicas().status(entry.id()).orElse(null);
         if (status == null) {
             return Errors.NOT_LEADER_OR_FOLLOWER;
-        } else if (end == null || asked.fetchOffset() < status.logStartOffset()) {
+        } else if (end == null || requested.fetchOffset() < status.logStartOffset()) {
             return Errors.OFFSET_OUT_OF_RANGE;
-        } else if (end.epoch() < asked.lastFetchedEpoch() || end.endOffset() < asked.fetchOffset()) {
-            wanted.data()
+        } else if (end.epoch() < requested.lastFetchedEpoch() || end.endOffset() < requested.fetchOffset()) {
+            entry.data()
                     .setDivergingEpoch(
                             new EpochEndOffset().setEpoch(end.epoch()).setEndOffset(end.endOffset()))
                     .setHighWatermark(status.highWatermark())
                     .setLastStableOffset(
-                            Math.min(status.highWatermark(), backend.replicas().lastStableOffset(wanted.id())))
+                            Math.min(status.highWatermark(), backend.replicas().lastStableOffset(entry.id())))
                     .setLogStartOffset(status.logStartOffset())
                     .setAbortedTransactions(null);
         }
@@ -185,12 +185,12 @@ final class FetchRequests extends KafkaEndpoint {
     private void read(
             FetchRequestData request,
             FetchResponseData response,
-            List<Wanted> wanted,
+            List<Entry> entries,
             short version,
             FetchSession session,
             CompletableFuture<Reply> reply) {
-        List<Wanted> readable = wanted.stream().filter(Wanted::isReadable).toList();
-        // A client that waits would learn only later what is wrong with the other partitions.
+        List<Entry> readable = entries.stream().filter(Entry::isReadable).toList();
+        // Do not wait if a partition has an error, so that the client sees the error at once.
         boolean allReadable = readable.size()
                 == response.responses().stream()
                         .mapToInt(topic -> topic.partitions().size())
@@ -202,7 +202,7 @@ final class FetchRequests extends KafkaEndpoint {
                         Duration.ofMillis(allReadable ? Math.max(0, request.maxWaitMs()) : 0),
                         Math.max(0, request.minBytes()),
                         Math.max(1, request.maxBytes()),
-                        readable.stream().map(Wanted::target).toList(),
+                        readable.stream().map(Entry::target).toList(),
                         isolation));
         read.whenComplete((fetched, failure) -> {
             if (fetched == null) {
@@ -213,9 +213,9 @@ final class FetchRequests extends KafkaEndpoint {
                 fill(readable.get(i).data(), fetched.partitions().get(i), isolation, version, response);
             }
             if (FetchRequest.isValidBrokerId(FetchRequest.replicaId(request))) {
-                response.nodeEndpoints().clear(); // Kafka tells only clients where brokers are.
+                response.nodeEndpoints().clear(); // Kafka sends endpoints only to consumers.
             }
-            session.keepNews(response.responses());
+            session.removeUnchanged(response.responses());
             response.setSessionId(sessions.idOf(session));
             if (!reply.complete(new Reply(response, false, fetched::close))) {
                 fetched.close();
@@ -265,7 +265,8 @@ final class FetchRequests extends KafkaEndpoint {
 
     private void setError(PartitionData data, PartitionId id, Errors error, short version, FetchResponseData response) {
         data.setErrorCode(error.code()).setAbortedTransactions(null);
-        if (version < NAMES_LEADER || (error != Errors.NOT_LEADER_OR_FOLLOWER && error != Errors.FENCED_LEADER_EPOCH)) {
+        if (version < HAS_CURRENT_LEADER
+                || (error != Errors.NOT_LEADER_OR_FOLLOWER && error != Errors.FENCED_LEADER_EPOCH)) {
             return;
         }
         backend.leaders().find(id).ifPresent(leader -> {

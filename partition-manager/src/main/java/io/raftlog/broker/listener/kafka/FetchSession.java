@@ -17,32 +17,31 @@ import org.apache.kafka.common.requests.FetchResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client reads from this node. Each request names only what it wants changed, and each answer only the partitions of
- * which there is something new (KIP-227).
+ * The partitions that a client fetches from this node (KIP-227). Each request names only the changes to that set, and
+ * each response only the partitions that have changed.
  *
  * <p>Thread-safe.
  */
-final class FetchSession implements FetchSessions.Begun {
+final class FetchSession implements FetchSessions.Lookup {
     /** A partition as the client names it: its topic by id, or in older versions by name. */
     private record Key(String topic, Uuid topicId, int partition) {}
 
-    /** What the client knows of a partition. */
-    private record Told(long highWatermark, long lastStableOffset, long logStartOffset) {}
+    private record Offsets(long highWatermark, long lastStableOffset, long logStartOffset) {}
 
     private static final class Partition {
-        FetchPartition wanted;
-        /** Null if it must be told, whatever it is. */
+        FetchPartition requested;
+        /** Null if the next response must include the partition. */
         @Nullable
-        Told told;
+        Offsets lastSent;
 
-        Partition(FetchPartition wanted) {
-            this.wanted = wanted;
+        Partition(FetchPartition requested) {
+            this.requested = requested;
         }
     }
 
     private final int id;
     private final boolean byTopicId;
-    /** In the order in which they are served: if a response has no room for all, the first ones get it. */
+    /** In serving order. If a response is too small for all partitions, the first ones are served. */
     private final Map<Key, Partition> partitions = new LinkedHashMap<>();
 
     private boolean incremental;
@@ -66,14 +65,14 @@ final class FetchSession implements FetchSessions.Begun {
         return requestByTopicId == byTopicId ? Errors.NONE : Errors.FETCH_SESSION_TOPIC_ID_ERROR;
     }
 
-    /** Takes the changes that the next request names. */
+    /** Applies the changes of the next request. */
     synchronized void update(FetchRequestData request) {
         incremental = nextEpoch != FetchMetadata.INITIAL_EPOCH;
         nextEpoch = FetchMetadata.nextEpoch(nextEpoch);
         for (FetchTopic topic : request.topics()) {
-            for (FetchPartition wanted : topic.partitions()) {
-                Key key = new Key(topic.topic(), topic.topicId(), wanted.partition());
-                partitions.computeIfAbsent(key, none -> new Partition(wanted)).wanted = wanted;
+            for (FetchPartition requested : topic.partitions()) {
+                Key key = new Key(topic.topic(), topic.topicId(), requested.partition());
+                partitions.computeIfAbsent(key, none -> new Partition(requested)).requested = requested;
             }
         }
         if (incremental) {
@@ -83,50 +82,50 @@ final class FetchSession implements FetchSessions.Begun {
         }
     }
 
-    /** How many partitions it has. */
     synchronized int size() {
         return partitions.size();
     }
 
-    /** What the client wants by now, as if its last request named all of it. A topic may come several times. */
-    synchronized List<FetchTopic> wanted() {
-        List<FetchTopic> wanted = new ArrayList<>();
+    /** All partitions, as a full request would name them. A topic may occur several times. */
+    synchronized List<FetchTopic> topics() {
+        List<FetchTopic> topics = new ArrayList<>();
         partitions.forEach((key, partition) -> {
-            FetchTopic last = wanted.isEmpty() ? null : wanted.get(wanted.size() - 1);
+            FetchTopic last = topics.isEmpty() ? null : topics.get(topics.size() - 1);
             if (last == null
                     || !last.topic().equals(key.topic())
                     || !last.topicId().equals(key.topicId())) {
                 last = new FetchTopic().setTopic(key.topic()).setTopicId(key.topicId());
-                wanted.add(last);
+                topics.add(last);
             }
-            last.partitions().add(partition.wanted);
+            last.partitions().add(partition.requested);
         });
-        return wanted;
+        return topics;
     }
 
-    /** Removes from an answer what the client knows. From now on it knows the rest, too. */
-    synchronized void keepNews(List<FetchableTopicResponse> answer) {
-        answer.removeIf(topic -> {
+    /** Removes the partitions that have not changed since the last response, and remembers the state of the others. */
+    synchronized void removeUnchanged(List<FetchableTopicResponse> response) {
+        response.removeIf(topic -> {
             topic.partitions()
-                    .removeIf(data -> !tell(new Key(topic.topic(), topic.topicId(), data.partitionIndex()), data));
+                    .removeIf(data ->
+                            !updateLastSent(new Key(topic.topic(), topic.topicId(), data.partitionIndex()), data));
             return topic.partitions().isEmpty();
         });
     }
 
-    /** @return whether it is new to the client */
-    private boolean tell(Key key, PartitionData data) {
+    /** @return whether the response must include the partition */
+    private boolean updateLastSent(Key key, PartitionData data) {
         Partition partition = partitions.get(key);
         if (partition == null) {
-            return false; // Forgotten by a request that did not wait for this answer.
+            return false; // A later request has already removed the partition.
         }
-        Told now = data.errorCode() == Errors.NONE.code()
-                ? new Told(data.highWatermark(), data.lastStableOffset(), data.logStartOffset())
+        Offsets now = data.errorCode() == Errors.NONE.code()
+                ? new Offsets(data.highWatermark(), data.lastStableOffset(), data.logStartOffset())
                 : null;
-        boolean known = now != null && now.equals(partition.told);
-        partition.told = now;
+        boolean known = now != null && now.equals(partition.lastSent);
+        partition.lastSent = now;
         boolean hasRecords = data.records().sizeInBytes() > 0;
         if (hasRecords && incremental) {
-            // It goes to the end, so that the others get their turn.
+            // Move the partition to the end, so that it cannot starve the others.
             partitions.remove(key);
             partitions.put(key, partition);
         }

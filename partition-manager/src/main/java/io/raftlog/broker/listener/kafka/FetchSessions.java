@@ -11,57 +11,55 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchMetadata;
 
 /**
- * The fetch sessions of all clients (KIP-227). A client for which there is no room gets none, and names all its partitions
- * each time.
+ * The cache of fetch sessions (KIP-227). If it is full, a new client gets no session and sends full requests.
  *
  * <p>Thread-safe.
  */
 final class FetchSessions {
     /** Kafka's {@code min.incremental.fetch.session.eviction.ms}. */
-    static final Duration KEPT_FOR = Duration.ofMinutes(2);
+    static final Duration EVICTION_TIME = Duration.ofMinutes(2);
 
-    /** A session, or why there is none: the client then begins a new one. */
-    sealed interface Begun permits FetchSession, Refused {}
+    /** A session, or the error after which the client creates a new one. */
+    sealed interface Lookup permits FetchSession, Refused {}
 
-    record Refused(Errors error) implements Begun {}
+    record Refused(Errors error) implements Lookup {}
 
-    private record Kept(FetchSession session, long sinceNanos) {}
+    private record Entry(FetchSession session, long lastUsedNanos) {}
 
-    private final int mostPartitions;
+    private final int maxPartitions;
     private final RandomGenerator random;
     private final LongSupplier nanoTime;
-    /** By id, the one used last at the end. */
-    private final Map<Integer, Kept> kept = new LinkedHashMap<>();
+    /** By id, least recently used first. */
+    private final Map<Integer, Entry> cache = new LinkedHashMap<>();
 
     private int partitions;
 
     /**
-     * @param mostPartitions of all sessions together
-     * @param random makes ids
-     * @param nanoTime as {@link System#nanoTime}
+     * @param maxPartitions the limit for all sessions together
+     * @param random generates session ids
      */
-    FetchSessions(int mostPartitions, RandomGenerator random, LongSupplier nanoTime) {
-        this.mostPartitions = mostPartitions;
+    FetchSessions(int maxPartitions, RandomGenerator random, LongSupplier nanoTime) {
+        this.maxPartitions = maxPartitions;
         this.random = random;
         this.nanoTime = nanoTime;
     }
 
     /**
-     * The session of a client's request, with what the request changes. One without a session gets one of its own for itself
-     * alone.
+     * Finds or creates the session of a request, and applies the request's changes. A sessionless request gets a
+     * temporary one.
      *
      * @param byTopicId whether the request names topics by id
      */
-    synchronized Begun begin(FetchRequestData request, boolean byTopicId) {
-        FetchMetadata asked = new FetchMetadata(request.sessionId(), request.sessionEpoch());
-        Kept earlier = kept.get(asked.sessionId());
+    synchronized Lookup begin(FetchRequestData request, boolean byTopicId) {
+        FetchMetadata metadata = new FetchMetadata(request.sessionId(), request.sessionEpoch());
+        Entry earlier = cache.get(metadata.sessionId());
         FetchSession session;
-        if (asked.isFull()) {
+        if (metadata.isFull()) {
             session = new FetchSession(newId(), byTopicId);
         } else {
             Errors error = earlier == null
                     ? Errors.FETCH_SESSION_ID_NOT_FOUND
-                    : earlier.session().check(asked.epoch(), byTopicId);
+                    : earlier.session().check(metadata.epoch(), byTopicId);
             if (earlier == null || error != Errors.NONE) {
                 return new Refused(error);
             }
@@ -71,30 +69,30 @@ final class FetchSessions {
             remove(earlier.session());
         }
         session.update(request);
-        if (!asked.isFull() && session.size() == 0) {
-            // A session without partitions ends. What the request names is served without one.
+        if (!metadata.isFull() && session.size() == 0) {
+            // An empty session is closed, and the request is served without one.
             session = new FetchSession(newId(), byTopicId);
             session.update(request);
-        } else if (asked.epoch() != FetchMetadata.FINAL_EPOCH && makeRoom(weight(session))) {
-            kept.put(session.id(), new Kept(session, nanoTime.getAsLong()));
+        } else if (metadata.epoch() != FetchMetadata.FINAL_EPOCH && evictFor(weight(session))) {
+            cache.put(session.id(), new Entry(session, nanoTime.getAsLong()));
             partitions += weight(session);
         }
         return session;
     }
 
-    /** What the client has to name in its next request; 0 if the session has ended. */
+    /** The session id for the response; 0 if the session is not cached. */
     synchronized int idOf(FetchSession session) {
-        Kept known = kept.get(session.id());
+        Entry known = cache.get(session.id());
         return known != null && known.session() == session ? session.id() : FetchMetadata.INVALID_SESSION_ID;
     }
 
     private int newId() {
         int id = random.nextInt(1, Integer.MAX_VALUE);
-        return kept.containsKey(id) ? newId() : id;
+        return cache.containsKey(id) ? newId() : id;
     }
 
     private void remove(FetchSession session) {
-        kept.remove(session.id());
+        cache.remove(session.id());
         partitions -= weight(session);
     }
 
@@ -103,12 +101,12 @@ final class FetchSessions {
         return Math.max(1, session.size());
     }
 
-    /** Ends sessions that have not been used for long, if that helps. */
-    private boolean makeRoom(int more) {
-        while (partitions + more > mostPartitions) {
-            Optional<Kept> oldest = kept.values().stream()
+    /** Evicts idle sessions until there is enough space. Returns whether there is. */
+    private boolean evictFor(int needed) {
+        while (partitions + needed > maxPartitions) {
+            Optional<Entry> oldest = cache.values().stream()
                     .findFirst()
-                    .filter(one -> nanoTime.getAsLong() - one.sinceNanos() > KEPT_FOR.toNanos());
+                    .filter(entry -> nanoTime.getAsLong() - entry.lastUsedNanos() > EVICTION_TIME.toNanos());
             if (oldest.isEmpty()) {
                 return false;
             }

@@ -4,14 +4,14 @@ import io.raftlog.log.StoredBatches;
 import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.RecordsSend;
 
-/** Records of an answer that are still in their file; see {@link ResponseWriter}. */
+/** Records of a response that are still in their file; see {@link ResponseWriter}. */
 record FetchedRecords(StoredBatches batches) implements BaseRecords {
     @Override
     public int sizeInBytes() {
         return batches.sizeInBytes();
     }
 
-    /** Only Kafka's own network code asks for it. */
+    /** Only Kafka's own network layer calls this. */
     @Override
     public RecordsSend<? extends BaseRecords> toSend() {
         throw new UnsupportedOperationException();

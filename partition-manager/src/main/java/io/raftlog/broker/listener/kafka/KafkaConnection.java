@@ -28,67 +28,67 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's connection. Its requests take effect, and are answered, in the order in which they came, as Kafka's protocol
- * promises: a request begins when those before it are answered, also if one of them is a long poll. Only produce requests
- * overlap, see {@link KafkaRequest#mayOverlap}.
+ * A client's connection. As Kafka's protocol requires, its requests take effect and get their responses in order. A
+ * request starts when all earlier ones have their responses, even if one of them is a long poll. Only produce requests
+ * overlap; see {@link KafkaRequest#mayOverlap}.
  *
- * <p>Nothing is refused for lack of room. The socket is not read while a request waits for its turn or too much is in flight,
- * and TCP slows the client down.
+ * <p>Overload causes back-pressure, not errors: the socket is not read while a request is queued or too much is in
+ * flight.
  *
  * <p>Confined to the connection's event loop.
  */
 final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
-    private static final int MAX_UNANSWERED = 100;
-    private static final long MAX_UNANSWERED_BYTES = 16 << 20;
+    private static final int MAX_PENDING = 100;
+    private static final long MAX_PENDING_BYTES = 16 << 20;
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
-    /** A request must have arrived after so much reading: one that never ends would keep its memory for ever. */
-    private static final Duration MAX_ARRIVAL = Duration.ofMinutes(1);
+    /** The reading time allowed for one request. An incomplete request would otherwise keep its memory forever. */
+    private static final Duration READ_TIMEOUT = Duration.ofMinutes(1);
 
-    private record Received(KafkaRequest asked, Frame frame) {
+    private record Received(KafkaRequest request, Frame frame) {
         int bytes() {
             return frame.bytes().capacity();
         }
     }
 
-    private record InFlight(Received request, CompletableFuture<Reply> reply) {}
+    private record InFlight(Received received, CompletableFuture<Reply> reply) {}
 
     private final KafkaApis apis;
-    private final ClientFaults faults;
+    private final ClientErrorLog errorLog;
     private final RequestFrames frames;
     private final Duration maxIdle;
-    /** Read from the socket and not begun. Produce requests that begin together can share an entry of the Raft log. */
+    /** Read but not started. Produce requests that start together can share an entry of the Raft log. */
     private final Deque<Received> queued = new ArrayDeque<>();
-    /** Begun and not answered. */
+    /** Started, and without a response so far. */
     private final Deque<InFlight> inFlight = new ArrayDeque<>();
 
     private final AppendOrder order = new AppendOrder();
     private boolean tickScheduled;
-    /** Whether the client has ever sent a request before it had the answer to the one before. */
-    private boolean pipelines;
+    /** Whether the client has ever sent a request before it had the response to the previous one. */
+    private boolean pipelining;
 
-    /** Of the requests that are queued or in flight. */
-    private long unansweredBytes;
-    /** Answers that the client has not taken completely. */
-    private int beingSent;
+    /** The size of the requests that are queued or in flight. */
+    private long pendingBytes;
+    /** Responses that are not completely written to the socket. */
+    private int unflushedResponses;
 
-    private long lastSignNanos;
-    /** How long the request that is arriving has been read. */
-    private Duration arriving = Duration.ZERO;
+    private long lastActivityNanos;
+    /** How long the current incomplete request has been read. */
+    private Duration readTime = Duration.ZERO;
 
-    KafkaConnection(KafkaApis apis, ClientFaults faults, RequestFrames frames, Duration maxIdle) {
+    KafkaConnection(KafkaApis apis, ClientErrorLog errorLog, RequestFrames frames, Duration maxIdle) {
         this.apis = apis;
-        this.faults = faults;
+        this.errorLog = errorLog;
         this.frames = frames;
         this.maxIdle = maxIdle;
     }
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
-        lastSignNanos = nanoTime(context);
+        lastActivityNanos = nanoTime(context);
         var check = context.executor()
                 .scheduleAtFixedRate(
-                        () -> endIfSilent(context),
+                        () -> checkTimeouts(context),
                         CHECK_INTERVAL.toNanos(),
                         CHECK_INTERVAL.toNanos(),
                         TimeUnit.NANOSECONDS);
@@ -100,73 +100,73 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         return context.executor().ticker().nanoTime();
     }
 
-    private void endIfSilent(ChannelHandlerContext context) {
-        Duration idle = Duration.ofNanos(nanoTime(context) - lastSignNanos);
-        if (idle.compareTo(maxIdle) > 0 && (inFlight.isEmpty() || beingSent > 0)) {
+    private void checkTimeouts(ChannelHandlerContext context) {
+        Duration idle = Duration.ofNanos(nanoTime(context) - lastActivityNanos);
+        if (idle.compareTo(maxIdle) > 0 && (inFlight.isEmpty() || unflushedResponses > 0)) {
             context.close();
         } else if (!frames.isWithinRequest()) {
-            arriving = Duration.ZERO;
+            readTime = Duration.ZERO;
         } else if (context.channel().config().isAutoRead()) {
-            arriving = arriving.plus(CHECK_INTERVAL);
-            if (arriving.compareTo(MAX_ARRIVAL) > 0) {
-                end(context, "has not finished a request within", MAX_ARRIVAL.toSeconds() + " s");
+            readTime = readTime.plus(CHECK_INTERVAL);
+            if (readTime.compareTo(READ_TIMEOUT) > 0) {
+                closeFor(context, "has not finished a request within", READ_TIMEOUT.toSeconds() + " s");
             }
         }
     }
 
     @Override
     protected void channelRead0(ChannelHandlerContext context, Frame frame) {
-        lastSignNanos = nanoTime(context);
-        arriving = Duration.ZERO;
+        lastActivityNanos = nanoTime(context);
+        readTime = Duration.ZERO;
         if (!context.channel().isActive() || !parse(context, frame)) {
-            frame.memory().giveBack();
+            frame.memory().release();
         }
         updateAutoRead(context);
     }
 
-    /** @return false if the client's connection was ended instead */
+    /** @return false if the request is invalid and the connection was closed */
     private boolean parse(ChannelHandlerContext context, Frame frame) {
         RequestHeader header;
         try {
             header = RequestHeader.parse(frame.bytes());
         } catch (RuntimeException e) {
-            end(context, "sent what is no request of Kafka's protocol:", String.valueOf(e.getMessage()));
+            closeFor(context, "sent an invalid request header:", String.valueOf(e.getMessage()));
             return false;
         }
         if (!apis.serves(header)) {
-            end(context, "asked for what is not served:", header.apiKey() + " version " + header.apiVersion());
+            closeFor(context, "sent an unsupported request:", header.apiKey() + " version " + header.apiVersion());
             return false;
         }
-        RequestContext asked = contextOf(
+        RequestContext requestContext = contextOf(
                 header,
                 context.channel().id().asShortText(),
                 ((InetSocketAddress) context.channel().remoteAddress()).getAddress());
         AbstractRequest request;
         try {
-            request = asked.parseRequest(frame.bytes()).request;
+            request = requestContext.parseRequest(frame.bytes()).request;
         } catch (RuntimeException e) {
-            end(context, "sent a request that cannot be read:", header.apiKey() + ", " + e.getMessage());
+            closeFor(context, "sent a request that cannot be read:", header.apiKey() + ", " + e.getMessage());
             return false;
         }
-        Received next = new Received(new KafkaRequest(asked, request, order), frame);
-        pipelines |= !queued.isEmpty() || !inFlight.isEmpty();
+        Received next = new Received(new KafkaRequest(requestContext, request, order), frame);
+        pipelining |= !queued.isEmpty() || !inFlight.isEmpty();
         queued.add(next);
-        unansweredBytes += next.bytes();
+        pendingBytes += next.bytes();
         return true;
     }
 
-    /** Also after a wait for memory. */
+    /** {@link RequestFrames} also calls this after a wait for memory. */
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
         advance(context);
         context.fireChannelReadComplete();
     }
 
-    /** Sends the answers that are ready, and begins the requests whose turn it is. */
+    /** Sends the responses that are ready, and starts the requests that may start. */
     private void advance(ChannelHandlerContext context) {
-        boolean sent = answer(context);
-        while (context.channel().isActive() && begin(context)) {
-            sent |= answer(context);
+        boolean sent = writeResponses(context);
+        while (context.channel().isActive() && startRequests(context)) {
+            sent |= writeResponses(context);
         }
         if (sent) {
             context.flush();
@@ -176,8 +176,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     }
 
     private void expireFences(ChannelHandlerContext context) {
-        pipelines |= frames.isWithinRequest() && order.hasFences();
-        if (!pipelines && inFlight.isEmpty()) {
+        pipelining |= frames.isWithinRequest() && order.hasFences();
+        if (!pipelining && inFlight.isEmpty()) {
             order.liftFences();
         } else if (!tickScheduled && order.hasFences() && context.channel().isActive()) {
             tickScheduled = true;
@@ -191,23 +191,23 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         expireFences(context);
     }
 
-    /** @return whether any request was begun */
-    private boolean begin(ChannelHandlerContext context) {
-        List<Received> begun = new ArrayList<>();
-        Received previous = inFlight.isEmpty() ? null : inFlight.getLast().request();
+    /** @return whether any request was started */
+    private boolean startRequests(ChannelHandlerContext context) {
+        List<Received> started = new ArrayList<>();
+        Received previous = inFlight.isEmpty() ? null : inFlight.getLast().received();
         while (!queued.isEmpty()
-                && (previous == null || queued.getFirst().asked().mayOverlap(previous.asked()))) {
+                && (previous == null || queued.getFirst().request().mayOverlap(previous.request()))) {
             previous = queued.remove();
-            begun.add(previous);
+            started.add(previous);
         }
-        if (begun.isEmpty()) {
+        if (started.isEmpty()) {
             return false;
         }
         List<CompletableFuture<Reply>> replies =
-                apis.handle(begun.stream().map(Received::asked).toList());
-        for (int i = 0; i < begun.size(); i++) {
+                apis.handle(started.stream().map(Received::request).toList());
+        for (int i = 0; i < started.size(); i++) {
             CompletableFuture<Reply> reply = replies.get(i);
-            inFlight.add(new InFlight(begun.get(i), reply));
+            inFlight.add(new InFlight(started.get(i), reply));
             if (!reply.isDone()) {
                 reply.whenCompleteAsync((done, failure) -> advance(context), context.executor());
             }
@@ -227,43 +227,44 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
                 false);
     }
 
-    private static Reply failed(KafkaRequest asked, Throwable failure) {
+    private static Reply failed(KafkaRequest request, Throwable failure) {
         if (!(failure instanceof CancellationException)) {
             LOG.error(
                     "a {} request of client {} failed",
-                    asked.key(),
-                    asked.context().clientId(),
+                    request.key(),
+                    request.context().clientId(),
                     failure);
         }
-        return Reply.error(asked.body(), Errors.UNKNOWN_SERVER_ERROR.exception());
+        return Reply.error(request.body(), Errors.UNKNOWN_SERVER_ERROR.exception());
     }
 
     /**
-     * Writes the answers that are ready, as long as the client reads.
+     * Writes the responses that are ready, while the channel is writable.
      *
      * @return whether there is anything to flush
      */
-    private boolean answer(ChannelHandlerContext context) {
+    private boolean writeResponses(ChannelHandlerContext context) {
         boolean sent = false;
         while (!inFlight.isEmpty()
                 && inFlight.getFirst().reply().isDone()
                 && context.channel().isWritable()) {
             InFlight next = inFlight.remove();
-            unansweredBytes -= next.request().bytes();
-            sent |= send(context, next.request().asked().context(), finish(next).join());
+            pendingBytes -= next.received().bytes();
+            sent |= send(
+                    context, next.received().request().context(), finish(next).join());
         }
         return sent;
     }
 
-    /** The reply, or one that tells of the handler's failure. Releases the request's memory once there is one. */
-    private static CompletableFuture<Reply> finish(InFlight one) {
-        return one.reply().handle((reply, failure) -> {
-            one.request().frame().memory().giveBack();
-            return failure == null ? reply : failed(one.request().asked(), failure);
+    /** The reply, or an error response if the handler has failed. Releases the request's memory on completion. */
+    private static CompletableFuture<Reply> finish(InFlight entry) {
+        return entry.reply().handle((reply, failure) -> {
+            entry.received().frame().memory().release();
+            return failure == null ? reply : failed(entry.received().request(), failure);
         });
     }
 
-    private boolean send(ChannelHandlerContext context, RequestContext asked, Reply reply) {
+    private boolean send(ChannelHandlerContext context, RequestContext requestContext, Reply reply) {
         ApiMessage message = reply.message();
         if (reply.closes()) {
             context.flush().close();
@@ -275,53 +276,57 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         List<Object> response;
         try {
             response = ResponseWriter.write(
-                    context.alloc(), asked.header.apiKey(), asked.apiVersion(), asked.correlationId(), message);
+                    context.alloc(),
+                    requestContext.header.apiKey(),
+                    requestContext.apiVersion(),
+                    requestContext.correlationId(),
+                    message);
         } catch (RuntimeException e) {
-            // The client would wait for it, and answers come in order.
+            // Responses come in order, so the client would wait for this one forever.
             LOG.error(
-                    "the answer to a {} request of version {} cannot be written: the connection of client {} is closed",
-                    asked.header.apiKey(),
-                    asked.apiVersion(),
-                    asked.clientId(),
+                    "cannot serialize a {} response of version {}; closing the connection of client {}",
+                    requestContext.header.apiKey(),
+                    requestContext.apiVersion(),
+                    requestContext.clientId(),
                     e);
             reply.done().run();
             context.close();
             return false;
         }
-        beingSent++;
+        unflushedResponses++;
         int last = response.size() - 1;
         response.subList(0, last).forEach(context::write);
         context.write(response.get(last)).addListener(written -> {
-            beingSent--;
-            lastSignNanos = nanoTime(context);
+            unflushedResponses--;
+            lastActivityNanos = nanoTime(context);
             reply.done().run();
         });
         return true;
     }
 
     private void updateAutoRead(ChannelHandlerContext context) {
-        boolean room = !frames.isWaiting() && hasRoom();
-        if (context.channel().config().isAutoRead() != room) {
-            context.channel().config().setAutoRead(room);
+        boolean mayRead = !frames.isWaiting() && mayRead();
+        if (context.channel().config().isAutoRead() != mayRead) {
+            context.channel().config().setAutoRead(mayRead);
         }
     }
 
     /**
-     * A connection is read beside a single request, so that a client that leaves during a long poll is noticed. While memory
-     * is scarce it is not: producers of a busy partition would otherwise take what all other clients need.
+     * Reading continues during a single request, so that a disconnect during a long poll is noticed. It stops while
+     * memory is scarce, because the producers of a busy partition would otherwise use it all.
      */
-    private boolean hasRoom() {
-        int unanswered = queued.size() + inFlight.size();
-        if (unanswered == 0) {
+    private boolean mayRead() {
+        int pending = queued.size() + inFlight.size();
+        if (pending == 0) {
             return true;
         }
         KafkaRequest oldest =
-                (inFlight.isEmpty() ? queued.getFirst() : inFlight.getFirst().request()).asked();
-        return unanswered < MAX_UNANSWERED
-                && unansweredBytes < MAX_UNANSWERED_BYTES
+                (inFlight.isEmpty() ? queued.getFirst() : inFlight.getFirst().received()).request();
+        return pending < MAX_PENDING
+                && pendingBytes < MAX_PENDING_BYTES
                 && !frames.isMemoryScarce()
-                && (unanswered == 1
-                        || queued.stream().allMatch(next -> next.asked().mayOverlap(oldest)));
+                && (pending == 1
+                        || queued.stream().allMatch(next -> next.request().mayOverlap(oldest)));
     }
 
     @Override
@@ -332,13 +337,13 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        queued.forEach(request -> request.frame().memory().giveBack());
+        queued.forEach(request -> request.frame().memory().release());
         queued.clear();
         while (!inFlight.isEmpty()) {
             InFlight next = inFlight.remove();
-            // Batches stay in their partition's queue. If their memory were released now, clients that connect again
-            // and again could fill the heap.
-            if (next.request().asked().key() != ApiKeys.PRODUCE) {
+            // Batches stay in their partition's queue. Releasing their memory now would let reconnecting clients fill
+            // the heap.
+            if (next.received().request().key() != ApiKeys.PRODUCE) {
                 next.reply().cancel(false);
             }
             finish(next).thenAccept(reply -> reply.done().run());
@@ -352,15 +357,15 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             LOG.debug("lost the connection of {}", context.channel().remoteAddress(), cause);
             context.close();
         } else if (cause instanceof io.netty.handler.codec.DecoderException) {
-            end(context, "announced", String.valueOf(cause.getMessage()));
+            closeFor(context, "announced", String.valueOf(cause.getMessage()));
         } else {
             LOG.error("the connection of {} is closed", context.channel().remoteAddress(), cause);
             context.close();
         }
     }
 
-    private void end(ChannelHandlerContext context, String fault, String detail) {
-        faults.report((InetSocketAddress) context.channel().remoteAddress(), fault, detail);
+    private void closeFor(ChannelHandlerContext context, String fault, String detail) {
+        errorLog.report((InetSocketAddress) context.channel().remoteAddress(), fault, detail);
         context.close();
     }
 }

@@ -59,7 +59,7 @@ abstract class KafkaEndpoint implements Endpoint<KafkaRequest, Reply> {
 
     @Override
     public final void reportResult(Reply reply, Consumer<String> result) {
-        result.accept(AnswerError.nameIn(reply.message()));
+        result.accept(ResponseErrors.nameIn(reply.message()));
     }
 
     /** Called after all requests have passed the {@link Api}. */

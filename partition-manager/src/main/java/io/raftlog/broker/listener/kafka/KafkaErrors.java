@@ -6,25 +6,25 @@ import io.raftlog.protocol.Refusal;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Kafka's error for each of ours. What matters is what clients do next: whether they try again, look for another leader or
- * coordinator, or tell the application.
+ * Maps raftlog's error codes to Kafka's. The choice depends on what the client should do next: retry, find another
+ * leader or coordinator, or report the error.
  */
 final class KafkaErrors {
     private static final int MAX_MESSAGE_CHARS = 4_000;
 
     private KafkaErrors() {}
 
-    /** For what Kafka's controller does: clients look for another one until it is done. */
+    /** For requests that Kafka sends to its controller. Clients retry them after NOT_CONTROLLER. */
     static Errors ofController(ErrorCode code) {
         return code == ErrorCode.NOT_READY ? Errors.NOT_CONTROLLER : of(code);
     }
 
-    /** For a name that no topic has. */
+    /** The error for a topic name that is not found. */
     static Errors ofMissingTopic(String name) {
         return Names.isName(name) ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.INVALID_TOPIC_EXCEPTION;
     }
 
-    /** What Kafka's tools print. */
+    /** The message and hint in one string, which Kafka's tools print. */
     static String message(Refusal refusal) {
         return abbreviate(refusal.message() + (refusal.hint().isEmpty() ? "" : " (" + refusal.hint() + ")"));
     }
@@ -77,7 +77,7 @@ final class KafkaErrors {
             case INSTANCE_ID_IN_USE -> Errors.UNRELEASED_INSTANCE_ID;
             case GROUP_NOT_EMPTY -> Errors.NON_EMPTY_GROUP;
             case LEVEL_TOO_LOW -> Errors.UNSUPPORTED_VERSION;
-            // These are said of a node, by our own clients, or of what Kafka clients do not ask for.
+            // Kafka's clients never cause these.
             case PARTITION_NOT_OWNED,
                     OFFSET_BEYOND_END,
                     OFFSET_WOULD_GO_BACK,

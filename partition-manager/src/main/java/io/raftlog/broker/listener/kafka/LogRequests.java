@@ -39,7 +39,7 @@ import org.apache.kafka.common.requests.DeleteRecordsResponse;
 import org.apache.kafka.common.requests.DescribeLogDirsRequest;
 
 /**
- * The logs that this node holds: moves their starts up, and tells their sizes.
+ * Handles DeleteRecords, DescribeLogDirs and AlterReplicaLogDirs.
  *
  * <p>Thread-safe.
  */
@@ -58,7 +58,7 @@ final class LogRequests {
                         new DescribeLogDirsResponseData().setResults(List.of(directory(request.data())))));
         apis.<AlterReplicaLogDirsRequest>serve(
                 ApiKeys.ALTER_REPLICA_LOG_DIRS,
-                (context, request) -> CompletableFuture.completedFuture(placed(request.data())));
+                (context, request) -> CompletableFuture.completedFuture(alterLogDirs(request.data())));
     }
 
     private CompletableFuture<DeleteRecordsResponseData> trim(DeleteRecordsRequestData request) {
@@ -104,7 +104,9 @@ final class LogRequests {
                                         .code()));
     }
 
-    /** Kafka's rules. Those of {@code raftlog topic trim} allow a compacted topic, since a restore needs that. */
+    /**
+     * Applies Kafka's rules. {@code raftlog topic trim} also accepts a compacted topic, because a restore needs that.
+     */
     private Errors check(PartitionId id, long offset) {
         if (backend.replicas().leadingEpoch(id) == 0) {
             return Errors.NOT_LEADER_OR_FOLLOWER;
@@ -119,7 +121,7 @@ final class LogRequests {
         return offset < DeleteRecordsRequest.HIGH_WATERMARK ? Errors.OFFSET_OUT_OF_RANGE : Errors.NONE;
     }
 
-    /** 0 where there is no replica: the request is refused there anyway. */
+    /** 0 without a replica, in which case the request fails anyway. */
     private long highWatermark(PartitionId id) {
         return backend.replicas()
                 .status(id)
@@ -131,14 +133,14 @@ final class LogRequests {
         Path directory = backend.config().dataDirectory();
         var result = new DescribeLogDirsResult().setLogDir(directory.toString());
         for (RegisteredTopic topic : backend.metadata().image().topics().values()) {
-            Set<Integer> asked = request.topics() == null
+            Set<Integer> requested = request.topics() == null
                     ? null
                     : request.topics().findAll(topic.name()).stream()
                             .flatMap(entry -> entry.partitions().stream())
                             .collect(Collectors.toSet());
             List<DescribeLogDirsPartition> partitions = new ArrayList<>();
             for (int partition = 0; partition < topic.partitions().size(); partition++) {
-                if (asked == null || asked.contains(partition)) {
+                if (requested == null || requested.contains(partition)) {
                     size(topic.partitionId(partition)).ifPresent(partitions::add);
                 }
             }
@@ -155,8 +157,8 @@ final class LogRequests {
         }
     }
 
-    /** A node has one directory: what is asked into it is there already. */
-    private AlterReplicaLogDirsResponseData placed(AlterReplicaLogDirsRequestData request) {
+    /** A node has only one log directory, so no replica ever moves. */
+    private AlterReplicaLogDirsResponseData alterLogDirs(AlterReplicaLogDirsRequestData request) {
         var response = new AlterReplicaLogDirsResponseData();
         for (AlterReplicaLogDir directory : request.dirs()) {
             boolean known =
@@ -169,7 +171,7 @@ final class LogRequests {
                                         .distinct()
                                         .map(partition -> new AlterReplicaLogDirPartitionResult()
                                                 .setPartitionIndex(partition)
-                                                .setErrorCode(placed(topic.name(), partition, known)
+                                                .setErrorCode(alterLogDirs(topic.name(), partition, known)
                                                         .code()))
                                         .toList()));
             }
@@ -178,7 +180,7 @@ final class LogRequests {
         return response;
     }
 
-    private Errors placed(String topic, int partition, boolean known) {
+    private Errors alterLogDirs(String topic, int partition, boolean known) {
         Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, partition);
         if (!known) {
             return Errors.LOG_DIR_NOT_FOUND;

@@ -30,15 +30,15 @@ import org.apache.kafka.common.requests.DescribeClusterRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
 
 /**
- * Tells clients which nodes there are, and who leads what.
+ * Handles Metadata and DescribeCluster.
  *
- * <p>An answer waits up to a second for the leader of a topic that was asked for. A Java client that learns nothing new asks
- * again after twice the time, up to a second: told at once, it would notice a failover long after it is over.
+ * <p>A response waits up to a second for the leaders of the requested topics. Kafka's Java client doubles its backoff,
+ * up to a second, after each response without a leader, so it would notice the end of a failover late.
  *
  * <p>Thread-safe.
  */
 final class MetadataRequests {
-    private static final Duration PATIENCE = Duration.ofSeconds(1);
+    private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(1);
     private static final short FIRST_VERSION_WITH_IDS = 12;
 
     private final KafkaBackend backend;
@@ -61,7 +61,7 @@ final class MetadataRequests {
 
     private CompletableFuture<MetadataResponseData> metadata(Caller caller, MetadataRequest request) {
         if (request.isAllTopics()) {
-            return CompletableFuture.completedFuture(answer(
+            return CompletableFuture.completedFuture(response(
                     request,
                     backend.metadata().image().topics().values().stream().map(this::topic)));
         }
@@ -94,7 +94,7 @@ final class MetadataRequests {
                     return creation.finished(names);
                 })
                 .thenCompose(created -> withLeaders(image -> names.stream().map(image::topic)))
-                .thenApply(image -> answer(
+                .thenApply(image -> response(
                         request,
                         names.stream()
                                 .map(name -> image.topic(name).map(this::topic).orElseGet(() -> unknown(name)))));
@@ -109,7 +109,7 @@ final class MetadataRequests {
                         .exceptionally(failure -> backend.metadata().image());
         return lookedUp.thenCompose(done ->
                         withLeaders(image -> ids.stream().map(id -> image.topic(KafkaBackend.uuid(id)))))
-                .thenApply(image -> answer(
+                .thenApply(image -> response(
                         request,
                         ids.stream()
                                 .map(id -> image.topic(KafkaBackend.uuid(id))
@@ -117,7 +117,7 @@ final class MetadataRequests {
                                         .orElseGet(() -> unknown(id)))));
     }
 
-    /** The image to answer from, once the topics have leaders. */
+    /** Waits for the leaders of the topics, and returns the image for the response. */
     private CompletableFuture<MetadataImage> withLeaders(
             Function<MetadataImage, Stream<Optional<RegisteredTopic>>> topics) {
         return backend.leaders()
@@ -125,11 +125,11 @@ final class MetadataRequests {
                         topics.apply(backend.metadata().image())
                                 .flatMap(Optional::stream)
                                 .toList(),
-                        PATIENCE)
+                        LEADER_TIMEOUT)
                 .thenApply(led -> backend.metadata().image());
     }
 
-    private MetadataResponseData answer(MetadataRequest request, Stream<MetadataResponseTopic> topics) {
+    private MetadataResponseData response(MetadataRequest request, Stream<MetadataResponseTopic> topics) {
         List<Broker> brokers = backend.brokers();
         var response = new MetadataResponseData()
                 .setClusterId(backend.config().clusterId())
@@ -150,7 +150,10 @@ final class MetadataRequests {
         return response;
     }
 
-    /** The metadata group's leader, or this node if clients cannot reach that: any node takes what Kafka's controller takes. */
+    /**
+     * The leader of the metadata group, or this node if clients cannot reach that one. Every node accepts controller
+     * requests.
+     */
     private int controller(List<Broker> brokers) {
         int leader = backend.metadata().leaderId();
         if (leader == 0) {

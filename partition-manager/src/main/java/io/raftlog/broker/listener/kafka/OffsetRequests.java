@@ -28,7 +28,7 @@ import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.apache.kafka.common.requests.OffsetsForLeaderEpochRequest;
 
 /**
- * Finds offsets: the first, the last, by time, by leader epoch.
+ * Handles ListOffsets and OffsetForLeaderEpoch.
  *
  * <p>Thread-safe.
  */
@@ -81,24 +81,24 @@ final class OffsetRequests {
 
     private CompletableFuture<?> find(
             String topic,
-            ListOffsetsPartition asked,
+            ListOffsetsPartition requested,
             ListOffsetsRequest request,
             ListOffsetsPartitionResponse response) {
-        long timestamp = asked.timestamp();
-        Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, asked.partitionIndex());
+        long timestamp = requested.timestamp();
+        Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, requested.partitionIndex());
         Errors invalid;
-        if (request.duplicatePartitions().contains(new TopicPartition(topic, asked.partitionIndex()))) {
+        if (request.duplicatePartitions().contains(new TopicPartition(topic, requested.partitionIndex()))) {
             invalid = Errors.INVALID_REQUEST;
         } else if (timestamp < 0 && request.version() < SPECIAL_TIMESTAMPS.getOrDefault(timestamp, Integer.MAX_VALUE)) {
             invalid = Errors.UNSUPPORTED_VERSION;
         } else {
-            invalid = check(id, asked.currentLeaderEpoch());
+            invalid = check(id, requested.currentLeaderEpoch());
         }
         if (invalid != Errors.NONE) {
             response.setErrorCode(invalid.code());
             return DONE;
         }
-        // As in Kafka, the isolation level is that of consumers alone.
+        // As in Kafka, the isolation level applies only to consumers.
         Isolation isolation = request.replicaId() == ListOffsetsRequest.CONSUMER_REPLICA_ID
                 ? FetchRequests.isolation(request.data().isolationLevel())
                 : Isolation.READ_UNCOMMITTED;
@@ -161,18 +161,18 @@ final class OffsetRequests {
         request.topics().forEach(topic -> {
             var results = new OffsetForLeaderTopicResult().setTopic(topic.topic());
             response.topics().add(results);
-            for (OffsetForLeaderPartition asked : topic.partitions()) {
-                var result = new EpochEndOffset().setPartition(asked.partition());
+            for (OffsetForLeaderPartition requested : topic.partitions()) {
+                var result = new EpochEndOffset().setPartition(requested.partition());
                 results.partitions().add(result);
-                found.add(epoch(topic.topic(), asked, result));
+                found.add(epoch(topic.topic(), requested, result));
             }
         });
         return CompletableFuture.allOf(found.toArray(CompletableFuture[]::new)).thenApply(done -> response);
     }
 
-    private CompletableFuture<?> epoch(String topic, OffsetForLeaderPartition asked, EpochEndOffset response) {
-        Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, asked.partition());
-        Errors invalid = check(id, asked.currentLeaderEpoch());
+    private CompletableFuture<?> epoch(String topic, OffsetForLeaderPartition requested, EpochEndOffset response) {
+        Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, requested.partition());
+        Errors invalid = check(id, requested.currentLeaderEpoch());
         if (invalid != Errors.NONE) {
             response.setErrorCode(invalid.code());
             return DONE;
@@ -180,7 +180,7 @@ final class OffsetRequests {
         return ApiResults.attempt(
                 () -> backend.handlers()
                         .listOffsets()
-                        .endOf(id.orElseThrow(), asked.leaderEpoch())
+                        .endOf(id.orElseThrow(), requested.leaderEpoch())
                         .thenApply(found -> found.map(end ->
                                         response.setLeaderEpoch(end.epoch()).setEndOffset(end.endOffset()))
                                 .orElse(response)),

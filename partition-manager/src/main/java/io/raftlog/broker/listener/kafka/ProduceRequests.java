@@ -38,25 +38,25 @@ import org.apache.kafka.common.requests.ProduceRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes record batches. Whatever {@code acks} says, they are on disk on a majority before they are acknowledged; a client
- * that asks for no answer gets none.
+ * Handles Produce. Batches are acknowledged only once they are on disk on a quorum, whatever {@code acks} says. A
+ * request with {@code acks=0} gets no response.
  *
- * <p>Thread-safe. Batches of one connection enter their partition in the order of its requests.
+ * <p>Thread-safe. The batches of one connection enter their partition in request order.
  */
 final class ProduceRequests {
-    /** From this version on a refusal names the leader, and where it is (KIP-951). */
-    private static final short NAMES_LEADER = 10;
+    /** From this version on, an error includes the current leader and its address (KIP-951). */
+    private static final short HAS_CURRENT_LEADER = 10;
 
     private static final short HAS_MESSAGE = 8;
-    private static final short KNOWS_ABORTABLE = 11;
+    private static final short HAS_ABORTABLE = 11;
     /** From this version on a partition's leader adds it to the producer's transaction (KIP-890). */
     private static final short LEADER_ENLISTS = 12;
 
     private static final short HAS_TOPIC_ID = 13;
     private static final Set<Short> VALID_ACKS = Set.of((short) -1, (short) 0, (short) 1);
 
-    /** Refusals before a transaction's batch has reached the log. Kafka tells no log start offset with them. */
-    private static final Set<ErrorCode> OF_TRANSACTIONS = Set.of(
+    /** Errors that occur before a transactional batch reaches the log. Kafka sends no log start offset with them. */
+    private static final Set<ErrorCode> TRANSACTION_ERRORS = Set.of(
             ErrorCode.WRONG_TRANSACTIONAL_ID,
             ErrorCode.STALE_PRODUCER_EPOCH,
             ErrorCode.INVALID_TRANSACTION_STATE,
@@ -109,7 +109,9 @@ final class ProduceRequests {
         }
     }
 
-    /** Has the request's partitions added to its transaction, or verified. Called when its batches wait for that. */
+    /**
+     * Adds the request's partitions to its transaction, or verifies them. Its batches are already waiting for this.
+     */
     private void enlist(ProduceRequest request) {
         String transactionalId = request.transactionalId();
         if (transactionalId == null) {
@@ -121,8 +123,8 @@ final class ProduceRequests {
             for (PartitionProduceData partition : topic.partitionData()) {
                 backend.partition(topic.name(), topic.topicId(), partition.index())
                         .ifPresent(partitions::add);
-                // All are of one producer.
-                batch = batch == null ? readable(batch(partition)) : batch;
+                // All batches of a request belong to one producer.
+                batch = batch == null ? parseOrNull(batch(partition)) : batch;
             }
         }
         if (batch != null && request.version() >= LEADER_ENLISTS) {
@@ -140,11 +142,11 @@ final class ProduceRequests {
     }
 
     private static boolean isTransactional(ByteBuffer bytes) {
-        RecordBatch batch = readable(bytes);
+        RecordBatch batch = parseOrNull(bytes);
         return batch != null && batch.isTransactional();
     }
 
-    private static @Nullable RecordBatch readable(ByteBuffer batch) {
+    private static @Nullable RecordBatch parseOrNull(ByteBuffer batch) {
         try {
             return RecordBatch.of(batch);
         } catch (CorruptBatchException e) {
@@ -152,7 +154,7 @@ final class ProduceRequests {
         }
     }
 
-    /** Exactly one batch, or it is refused; empty where the client sent none. */
+    /** The bytes, which must be exactly one batch to pass validation; empty if the client sent none. */
     private static ByteBuffer batch(PartitionProduceData partition) {
         return partition.records() instanceof MemoryRecords records
                 ? records.buffer().slice()
@@ -187,7 +189,7 @@ final class ProduceRequests {
     private CompletableFuture<Reply> produce(
             ProduceRequest request, Map<PartitionId, List<Append>> appends, AppendOrder order) {
         Map<List<?>, TopicProduceResponse> byTopic = new LinkedHashMap<>();
-        List<CompletableFuture<?>> answered = new ArrayList<>();
+        List<CompletableFuture<?>> results = new ArrayList<>();
         boolean lacksTransactionalId = request.transactionalId() == null
                 && request.data().topicData().stream()
                         .flatMap(topic -> topic.partitionData().stream())
@@ -209,14 +211,14 @@ final class ProduceRequests {
                 } else if (isOfAnotherId(batch(partition), request.transactionalId())) {
                     response.setErrorCode(Errors.INVALID_PRODUCER_ID_MAPPING.code());
                 } else {
-                    answered.add(collect(topic, partition, request, response, appends));
+                    results.add(collect(topic, partition, request, response, appends));
                 }
             }
         }
         List<TopicProduceResponse> topics = List.copyOf(byTopic.values());
-        return CompletableFuture.allOf(answered.toArray(CompletableFuture[]::new))
+        return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
                 .thenApply(done -> request.acks() == 0
-                        ? withoutAnswer(topics)
+                        ? withoutResponse(topics)
                         : new Reply(response(topics), false, () -> refusalsSent(topics, order)));
     }
 
@@ -231,8 +233,8 @@ final class ProduceRequests {
         }
     }
 
-    /** Kafka closes the connection where an answer would have told of a failure: the client then looks around again. */
-    private static Reply withoutAnswer(List<TopicProduceResponse> topics) {
+    /** Like Kafka, closes the connection after an error, so that the client refreshes its metadata. */
+    private static Reply withoutResponse(List<TopicProduceResponse> topics) {
         boolean failed = topics.stream()
                 .flatMap(topic -> topic.partitionResponses().stream())
                 .anyMatch(partition -> partition.errorCode() != Errors.NONE.code());
@@ -292,8 +294,8 @@ final class ProduceRequests {
     }
 
     /**
-     * Kafka takes any sequence from a producer that it does not know, and some clients cannot recover from a refusal. So the
-     * client is told to retry, and its retry is taken (decision 062).
+     * Kafka accepts any sequence number from an unknown producer, and some clients cannot recover from
+     * UNKNOWN_PRODUCER_ID. So the client gets a retriable error, and its retry is accepted.
      */
     private Refusal resumable(PartitionId id, ByteBuffer bytes, Refusal refusal, short version) {
         if (refusal.code() != ErrorCode.UNKNOWN_PRODUCER) {
@@ -308,7 +310,7 @@ final class ProduceRequests {
         return Refusal.of(ErrorCode.BUSY, refusal.message() + "; its oldest batch is taken when it is sent again");
     }
 
-    /** What this version of the request may not carry. No client sends it again, so it has no place in the order. */
+    /** Checks what this request version may carry. No client retries these errors, so they need no fence. */
     private static Optional<ApiException> malformed(PartitionProduceData partition, short version) {
         try {
             ProduceRequest.validateRecords(version, partition.records());
@@ -321,7 +323,7 @@ final class ProduceRequests {
     }
 
     private static Errors error(ErrorCode code, ByteBuffer batch, short version) {
-        if (code == ErrorCode.INVALID_TRANSACTION_STATE && version >= KNOWS_ABORTABLE && isTransactional(batch)) {
+        if (code == ErrorCode.INVALID_TRANSACTION_STATE && version >= HAS_ABORTABLE && isTransactional(batch)) {
             return Errors.TRANSACTION_ABORTABLE;
         }
         // Earlier clients do not retry a batch after CONCURRENT_TRANSACTIONS.
@@ -342,18 +344,18 @@ final class ProduceRequests {
                                     .setBatchIndexErrorMessage(record.message()))
                             .toList());
         }
-        // Kafka leaves it out if it refuses a batch unread.
+        // Kafka omits the log start offset if it refuses a batch without reading it.
         backend.replicas()
                 .status(id)
                 .filter(status -> error != Errors.MESSAGE_TOO_LARGE && error != Errors.CORRUPT_MESSAGE)
-                .filter(status -> !(OF_TRANSACTIONS.contains(refusal.code()) && isTransactional(batch)))
+                .filter(status -> !(TRANSACTION_ERRORS.contains(refusal.code()) && isTransactional(batch)))
                 .ifPresent(status -> response.setLogStartOffset(status.logStartOffset()));
-        if (version >= NAMES_LEADER && error == Errors.NOT_LEADER_OR_FOLLOWER) {
-            backend.leaders().find(id).ifPresent(leader -> response.setCurrentLeader(named(leader)));
+        if (version >= HAS_CURRENT_LEADER && error == Errors.NOT_LEADER_OR_FOLLOWER) {
+            backend.leaders().find(id).ifPresent(leader -> response.setCurrentLeader(currentLeader(leader)));
         }
     }
 
-    private static LeaderIdAndEpoch named(LeaderAndEpoch leader) {
+    private static LeaderIdAndEpoch currentLeader(LeaderAndEpoch leader) {
         return new LeaderIdAndEpoch().setLeaderId(leader.nodeId()).setLeaderEpoch(leader.epoch());
     }
 }

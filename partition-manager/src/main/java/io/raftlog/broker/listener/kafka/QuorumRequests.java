@@ -19,8 +19,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeQuorumRequest;
 
 /**
- * Shows the metadata group as Kafka shows its quorum of controllers (KIP-595, KIP-836). Consoles take a cluster without this
- * request for one with ZooKeeper.
+ * Handles DescribeQuorum, with the metadata group as Kafka's controller quorum (KIP-595, KIP-836). Without this
+ * request, consoles assume that the cluster uses ZooKeeper.
  *
  * <p>Thread-safe.
  */
@@ -54,7 +54,7 @@ final class QuorumRequests {
         return backend.handlers()
                 .quorum()
                 .handle()
-                .thenApply(quorum -> quorum.map(known -> answer(known, version))
+                .thenApply(quorum -> quorum.map(known -> toResponse(known, version))
                         .orElseGet(() -> DescribeQuorumRequest.getPartitionLevelErrorResponse(
                                 request, Errors.NOT_LEADER_OR_FOLLOWER)));
     }
@@ -65,7 +65,7 @@ final class QuorumRequests {
                         .topics());
     }
 
-    private DescribeQuorumResponseData answer(MetadataQuorum quorum, short version) {
+    private DescribeQuorumResponseData toResponse(MetadataQuorum quorum, short version) {
         MetadataImage image = backend.metadata().image();
         var response = new DescribeQuorumResponseData();
         var partition = new PartitionData()
@@ -73,12 +73,12 @@ final class QuorumRequests {
                 .setLeaderEpoch(Math.toIntExact(quorum.term()))
                 .setHighWatermark(quorum.highWatermark());
         for (MetadataQuorum.Replica replica : quorum.replicas()) {
-            long heardAtMs = clock.millis() - replica.silentMs();
+            long lastContactMs = clock.millis() - replica.silentMs();
             var state = new ReplicaState()
                     .setReplicaId(replica.nodeId())
                     .setLogEndOffset(Math.max(0, quorum.highWatermark() - replica.lag()))
-                    .setLastFetchTimestamp(heardAtMs)
-                    .setLastCaughtUpTimestamp(replica.lag() == 0 ? heardAtMs : UNKNOWN);
+                    .setLastFetchTimestamp(lastContactMs)
+                    .setLastCaughtUpTimestamp(replica.lag() == 0 ? lastContactMs : UNKNOWN);
             (replica.voter() ? partition.currentVoters() : partition.observers()).add(state);
             image.node(replica.nodeId())
                     .filter(node -> version >= FIRST_VERSION_WITH_NODES)

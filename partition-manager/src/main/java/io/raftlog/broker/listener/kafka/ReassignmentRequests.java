@@ -35,7 +35,7 @@ import org.apache.kafka.common.requests.UnregisterBrokerRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves replicas to other nodes, and tells which are on their way. Removes nodes that have none left.
+ * Handles AlterPartitionReassignments, ListPartitionReassignments and UnregisterBroker.
  *
  * <p>Thread-safe.
  */
@@ -58,7 +58,7 @@ final class ReassignmentRequests {
                 (context, request) -> remove(request.data().brokerId()));
     }
 
-    /** Refused while it holds replicas: they have to be moved before, as with Kafka, or their partitions lack one. */
+    /** Fails while the node holds replicas. As in Kafka, they must be reassigned first. */
     private CompletableFuture<UnregisterBrokerResponseData> remove(int node) {
         var request = ChangeNodeRequest.newBuilder()
                 .setNodeId(node)
@@ -83,24 +83,24 @@ final class ReassignmentRequests {
             ListPartitionReassignmentsRequestData request, MetadataImage image) {
         var response = new ListPartitionReassignmentsResponseData();
         for (RegisteredTopic topic : image.topics().values()) {
-            List<OngoingPartitionReassignment> underWay = new ArrayList<>();
+            List<OngoingPartitionReassignment> ongoing = new ArrayList<>();
             for (int partition = 0; partition < topic.partitions().size(); partition++) {
-                if (isAsked(request.topics(), topic.name(), partition)) {
-                    underWay(topic, partition, image).ifPresent(underWay::add);
+                if (isRequested(request.topics(), topic.name(), partition)) {
+                    reassignment(topic, partition, image).ifPresent(ongoing::add);
                 }
             }
-            if (!underWay.isEmpty()) {
+            if (!ongoing.isEmpty()) {
                 response.topics()
                         .add(new OngoingTopicReassignment()
                                 .setName(topic.name())
-                                .setPartitions(underWay));
+                                .setPartitions(ongoing));
             }
         }
         return response;
     }
 
     /** @param topics null for all */
-    private static boolean isAsked(
+    private static boolean isRequested(
             @Nullable List<ListPartitionReassignmentsTopics> topics, String name, int partition) {
         return topics == null
                 || topics.stream()
@@ -108,8 +108,8 @@ final class ReassignmentRequests {
                                 && topic.partitionIndexes().contains(partition));
     }
 
-    /** A replica that is rebuilt where it is has not moved, and one that was called off goes back: Kafka shows neither. */
-    private static Optional<OngoingPartitionReassignment> underWay(
+    /** Omits a replica that is rebuilt in place and a cancelled reassignment, because Kafka shows neither. */
+    private static Optional<OngoingPartitionReassignment> reassignment(
             RegisteredTopic topic, int partition, MetadataImage image) {
         List<Integer> now = topic.partitions().get(partition).replicas();
         return image.membership()
@@ -136,17 +136,17 @@ final class ReassignmentRequests {
         var response = new AlterPartitionReassignmentsResponseData()
                 .setAllowReplicationFactorChange(request.allowReplicationFactorChange()
                         || request.topics().isEmpty());
-        List<CompletableFuture<?>> begun = new ArrayList<>();
+        List<CompletableFuture<?>> moves = new ArrayList<>();
         for (ReassignableTopic topic : request.topics()) {
             var partitions = new ReassignableTopicResponse().setName(topic.name());
             response.responses().add(partitions);
             for (ReassignablePartition partition : topic.partitions()) {
                 var result = new ReassignablePartitionResponse().setPartitionIndex(partition.partitionIndex());
                 partitions.partitions().add(result);
-                begun.add(move(topic.name(), partition, result));
+                moves.add(move(topic.name(), partition, result));
             }
         }
-        return CompletableFuture.allOf(begun.toArray(CompletableFuture[]::new)).thenApply(done -> response);
+        return CompletableFuture.allOf(moves.toArray(CompletableFuture[]::new)).thenApply(done -> response);
     }
 
     private CompletableFuture<?> move(
@@ -172,7 +172,7 @@ final class ReassignmentRequests {
                                                 .setPartition(index)
                                                 .addAllTo(target))
                                         .build()))
-                        .thenApply(started -> result),
+                        .thenApply(response -> result),
                 error -> result.setErrorCode(error.error().code()).setErrorMessage(error.message()));
     }
 

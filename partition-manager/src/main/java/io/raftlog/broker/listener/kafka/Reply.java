@@ -6,7 +6,7 @@ import org.apache.kafka.common.requests.AbstractRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a request gets: a message, nothing, or the end of its connection.
+ * The result of a request: a response, no response, or closing the connection.
  *
  * <p>Immutable.
  *
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 record Reply(@Nullable ApiMessage message, boolean closes, Runnable done) {
     static final Reply NONE = new Reply(null, false, () -> {});
 
-    /** In place of an error that the client did not want to be told. */
+    /** Signals an error to a client that expects no response. */
     static final Reply CLOSE = new Reply(null, true, () -> {});
 
     /** Kafka's error response to a request. A produce request with {@code acks=0} has none. */

@@ -9,34 +9,34 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Cuts the bytes of a connection into requests: four bytes of length, then as many of request.
+ * Splits the bytes of a connection into requests, each with a four-byte length prefix.
  *
- * <p>Each request gets an array of its own, which is never used again: the Raft layer keeps a produced batch for followers
- * that are behind, beyond its acknowledgement. The array grows with what has arrived, so that an announced length alone
- * costs no memory. If there is no memory left, the connection is not read until there is.
+ * <p>Each request gets its own array, which is never reused: the Raft layer keeps an acknowledged batch for followers
+ * that lag. The array grows with the received bytes, so a length prefix alone costs no memory. If no memory is left,
+ * the connection is not read until some is released.
  *
  * <p>Confined to the connection's event loop.
  */
 final class RequestFrames extends ChannelInboundHandlerAdapter {
     /** A full read of the socket, 64 KiB, is enough for a request of 1 MiB, the largest of most clients. */
-    private static final int GROWTH = 16;
+    private static final int GROWTH_FACTOR = 16;
 
-    /** With what a connection with TLS begins: the kind of message, and the first half of the version. */
+    /** The first two bytes of a TLS handshake: the record type and the major version. */
     private static final int TLS_HELLO = 0x1603;
 
-    private static final byte[] NOTHING = {};
+    private static final byte[] EMPTY = {};
 
-    /** A request. Its receiver gives the memory back. */
+    /** A complete request. Its receiver must release the memory. */
     record Frame(ByteBuffer bytes, RequestMemory.Share memory) {}
 
     private final RequestMemory memory;
     private final int maxBytes;
     /** Read from the socket, and not yet in a request. */
-    private ByteBuf arrived = Unpooled.EMPTY_BUFFER;
+    private ByteBuf input = Unpooled.EMPTY_BUFFER;
 
     private int lengthBytesRead;
     private int length;
-    private byte[] frame = NOTHING;
+    private byte[] frame = EMPTY;
     private int filled;
     private RequestMemory.Share share;
     private boolean waiting;
@@ -53,7 +53,7 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
         return lengthBytesRead > 0;
     }
 
-    /** Whether there is no memory for more. The connection must not be read then. */
+    /** Whether the decoder waits for memory. The connection must not be read meanwhile. */
     boolean isWaiting() {
         return waiting;
     }
@@ -66,12 +66,12 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf in = (ByteBuf) message;
-        arrived = arrived.isReadable() ? Unpooled.wrappedBuffer(arrived, in) : in;
-        cut(context);
+        input = input.isReadable() ? Unpooled.wrappedBuffer(input, in) : in;
+        decode(context);
     }
 
-    private void cut(ChannelHandlerContext context) {
-        while (arrived.isReadable() && !waiting) {
+    private void decode(ChannelHandlerContext context) {
+        while (input.isReadable() && !waiting) {
             if (lengthBytesRead < Integer.BYTES) {
                 readLength();
             } else if (filled == frame.length) {
@@ -80,18 +80,18 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
                 readFrame(context);
             }
         }
-        if (!arrived.isReadable()) {
-            dropArrived();
+        if (!input.isReadable()) {
+            releaseInput();
         }
     }
 
-    private void dropArrived() {
-        arrived.release();
-        arrived = Unpooled.EMPTY_BUFFER;
+    private void releaseInput() {
+        input.release();
+        input = Unpooled.EMPTY_BUFFER;
     }
 
     private void readLength() {
-        length = length << Byte.SIZE | arrived.readUnsignedByte();
+        length = length << Byte.SIZE | input.readUnsignedByte();
         lengthBytesRead++;
         if (lengthBytesRead == Integer.BYTES && (length <= 0 || length > maxBytes)) {
             throw new TooLongFrameException("a request of " + Integer.toUnsignedString(length) + " bytes; 1 to "
@@ -101,8 +101,8 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     }
 
     private void grow(ChannelHandlerContext context) {
-        int size = (int) Math.min(length, (long) GROWTH * Math.max(filled, arrived.readableBytes()));
-        if (share.take(size - filled, () -> context.executor().execute(() -> goOn(context, size)))) {
+        int size = (int) Math.min(length, (long) GROWTH_FACTOR * Math.max(filled, input.readableBytes()));
+        if (share.acquire(size - filled, () -> context.executor().execute(() -> resume(context, size)))) {
             frame = Arrays.copyOf(frame, size);
         } else {
             waiting = true;
@@ -110,14 +110,14 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void goOn(ChannelHandlerContext context, int size) {
+    private void resume(ChannelHandlerContext context, int size) {
         if (context.isRemoved()) {
             return;
         }
         waiting = false;
         frame = Arrays.copyOf(frame, size);
         try {
-            cut(context);
+            decode(context);
         } catch (TooLongFrameException e) {
             context.fireExceptionCaught(e);
         }
@@ -125,12 +125,12 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     }
 
     private void readFrame(ChannelHandlerContext context) {
-        int bytes = Math.min(arrived.readableBytes(), frame.length - filled);
-        arrived.readBytes(frame, filled, bytes);
+        int bytes = Math.min(input.readableBytes(), frame.length - filled);
+        input.readBytes(frame, filled, bytes);
         filled += bytes;
         if (filled == length) {
             Frame complete = new Frame(ByteBuffer.wrap(frame), share);
-            frame = NOTHING;
+            frame = EMPTY;
             filled = 0;
             length = 0;
             lengthBytesRead = 0;
@@ -139,10 +139,9 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** The connection has ended. */
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
-        dropArrived();
-        share.giveBack();
+        releaseInput();
+        share.release();
     }
 }

@@ -8,52 +8,52 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory of all requests of Kafka clients, from their first bytes to their answers. If none is left, connections wait
- * for it, and their clients with them.
+ * Limits the memory of all Kafka requests, from their first byte to their response. When it is exhausted, connections
+ * wait.
  *
- * <p>One request at a time may take more than there is, until it is answered. Without that, requests that have arrived in
- * part could hold all memory and wait for each other.
+ * <p>One request at a time may exceed the capacity. Otherwise partially received requests could hold all memory and
+ * deadlock.
  *
  * <p>Thread-safe.
  */
 final class RequestMemory {
     private final long capacity;
     private final Queue<Share> waiting = new ArrayDeque<>();
-    private long taken;
-    private @Nullable Share beyondCapacity;
+    private long usedBytes;
+    private @Nullable Share overdrawn;
 
     /** @param capacity in bytes; exceeded by at most one request */
     RequestMemory(long capacity) {
         this.capacity = capacity;
     }
 
-    /** What one request has taken. Thread-safe. */
+    /** The memory of one request. Thread-safe. */
     final class Share {
         private int bytes;
-        private int wanted;
+        private int requested;
         private Runnable granted = () -> {};
 
         /**
-         * Takes {@code more} bytes, or waits for them.
+         * Acquires bytes, or queues for them.
          *
-         * @param later runs once they are taken, on any thread, unless they were taken at once
-         * @return whether they were taken at once
+         * @param onGranted runs on any thread when queued bytes are granted
+         * @return whether the bytes were granted at once
          */
-        boolean take(int more, Runnable later) {
+        boolean acquire(int amount, Runnable onGranted) {
             synchronized (RequestMemory.this) {
-                if (grant(this, more)) {
+                if (grant(this, amount)) {
                     return true;
                 }
-                wanted = more;
-                granted = later;
+                requested = amount;
+                granted = onGranted;
                 waiting.add(this);
                 return false;
             }
         }
 
-        /** Gives all back and waits for nothing any more. Does nothing the second time. */
-        void giveBack() {
-            release(this).forEach(share -> share.granted.run());
+        /** Releases all bytes and leaves the queue. Idempotent. */
+        void release() {
+            releaseShare(this).forEach(share -> share.granted.run());
         }
     }
 
@@ -61,44 +61,44 @@ final class RequestMemory {
         return new Share();
     }
 
-    synchronized long taken() {
-        return taken;
+    synchronized long usedBytes() {
+        return usedBytes;
     }
 
-    /** Whether more than half is taken. */
+    /** Whether more than half is in use. */
     synchronized boolean isScarce() {
-        return taken > capacity / 2;
+        return usedBytes > capacity / 2;
     }
 
     /** Called under the lock. */
-    private boolean grant(Share share, int more) {
-        if (taken + more > capacity) {
-            if (beyondCapacity != null && beyondCapacity != share) {
+    private boolean grant(Share share, int amount) {
+        if (usedBytes + amount > capacity) {
+            if (overdrawn != null && overdrawn != share) {
                 return false;
             }
-            beyondCapacity = share;
+            overdrawn = share;
         }
-        taken += more;
-        share.bytes += more;
+        usedBytes += amount;
+        share.bytes += amount;
         return true;
     }
 
-    /** @return those that waited and now have what they want; a small request may overtake a large one */
-    private synchronized List<Share> release(Share share) {
-        taken -= share.bytes;
+    /** @return the waiting shares that were granted; a small request may overtake a large one */
+    private synchronized List<Share> releaseShare(Share share) {
+        usedBytes -= share.bytes;
         share.bytes = 0;
-        if (beyondCapacity == share) {
-            beyondCapacity = null;
+        if (overdrawn == share) {
+            overdrawn = null;
         }
         waiting.remove(share);
-        List<Share> served = new ArrayList<>();
-        for (Iterator<Share> each = waiting.iterator(); each.hasNext(); ) {
-            Share next = each.next();
-            if (grant(next, next.wanted)) {
-                each.remove();
-                served.add(next);
+        List<Share> resumed = new ArrayList<>();
+        for (Iterator<Share> iterator = waiting.iterator(); iterator.hasNext(); ) {
+            Share next = iterator.next();
+            if (grant(next, next.requested)) {
+                iterator.remove();
+                resumed.add(next);
             }
         }
-        return served;
+        return resumed;
     }
 }

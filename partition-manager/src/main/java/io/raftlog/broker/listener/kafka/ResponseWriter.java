@@ -18,19 +18,19 @@ import org.apache.kafka.common.protocol.Writable;
 import org.apache.kafka.common.record.internal.BaseRecords;
 
 /**
- * Writes a response for the wire. Records go from their file to the socket without being copied, except for a few: a copy
- * costs less than a write of its own.
+ * Serializes a response. Records are sent from their file without a copy. Small amounts are copied, which is cheaper
+ * than a separate write.
  *
  * <p>Confined to the thread that writes one response.
  */
 final class ResponseWriter implements Writable {
-    /** Of records in one response. */
-    private static final int MOST_COPIED_BYTES = 32 * 1024;
+    /** The limit on the record bytes that are copied into one response. */
+    private static final int MAX_COPIED_BYTES = 32 * 1024;
 
     private static final int PART_BYTES = 256;
 
     private final ByteBufAllocator allocator;
-    /** Complete, in order: buffers and {@link FileBytes}. */
+    /** The finished parts, in order: buffers and {@link BatchesRegion}s. */
     private final List<Object> parts = new ArrayList<>();
 
     private ByteBuf part;
@@ -76,9 +76,9 @@ final class ResponseWriter implements Writable {
             return;
         }
         int size = fetched.sizeInBytes();
-        if (copiedBytes + size > MOST_COPIED_BYTES) {
+        if (copiedBytes + size > MAX_COPIED_BYTES) {
             parts.add(part);
-            parts.add(new FileBytes(fetched.batches()));
+            parts.add(new BatchesRegion(fetched.batches()));
             part = allocator.directBuffer(PART_BYTES);
         } else if (size > 0) {
             copy(fetched.batches(), size);

@@ -52,7 +52,7 @@ final class TopicDeletionRequests {
         List<Target> wellFormed = targets.stream().filter(Target::isWellFormed).toList();
         Set<Target> duplicates = Duplicates.of(wellFormed, target -> target);
         Set<Target> distinct = new LinkedHashSet<>(wellFormed);
-        List<Target> answered = new ArrayList<>(
+        List<Target> entries = new ArrayList<>(
                 targets.stream().filter(target -> !target.isWellFormed()).toList());
         for (Target byName : wellFormed) {
             Optional<Target> byId = backend.topic(byName.name(), Uuid.ZERO_UUID)
@@ -60,14 +60,14 @@ final class TopicDeletionRequests {
                     .filter(distinct::contains);
             if (byId.isPresent() && !duplicates.contains(byName)) {
                 // Refused like one entry that has both.
-                answered.add(new Target(byName.name(), byId.get().id()));
+                entries.add(new Target(byName.name(), byId.get().id()));
                 distinct.remove(byName);
                 distinct.remove(byId.get());
             }
         }
         distinct.addAll(duplicates);
-        answered.addAll(distinct);
-        return Futures.all(answered.stream()
+        entries.addAll(distinct);
+        return Futures.all(entries.stream()
                         .map(target ->
                                 ApiResults.attempt(() -> delete(target, duplicates), error -> refused(target, error)))
                         .toList())

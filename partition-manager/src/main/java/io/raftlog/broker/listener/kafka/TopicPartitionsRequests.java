@@ -18,12 +18,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeTopicPartitionsRequest;
 
 /**
- * Lists partitions by topic name, so many at a time; the next request goes on where the answer to the last one says (KIP-966).
+ * Handles DescribeTopicPartitions, which is paginated with a cursor (KIP-966).
  *
  * <p>Thread-safe.
  */
 final class TopicPartitionsRequests {
-    private static final int MOST_PARTITIONS = 2_000;
+    private static final int MAX_PARTITIONS = 2_000;
 
     private final KafkaBackend backend;
 
@@ -37,17 +37,17 @@ final class TopicPartitionsRequests {
     }
 
     private CompletableFuture<DescribeTopicPartitionsResponseData> describe(DescribeTopicPartitionsRequest request) {
-        List<String> asked =
+        List<String> requested =
                 request.data().topics().stream().map(TopicRequest::name).toList();
         var cursor = request.data().cursor();
         int limit = request.data().responsePartitionLimit();
         if (cursor != null
-                && (cursor.partitionIndex() < 0 || !(asked.isEmpty() || asked.contains(cursor.topicName())))) {
+                && (cursor.partitionIndex() < 0 || !(requested.isEmpty() || requested.contains(cursor.topicName())))) {
             return CompletableFuture.completedFuture((DescribeTopicPartitionsResponseData)
                     request.getErrorResponse(Errors.INVALID_REQUEST.exception()).data());
         }
-        return backend.metadata().imageWith(asked).thenApply(image -> {
-            var topics = new TreeSet<>(asked.isEmpty() ? image.topics().keySet() : asked);
+        return backend.metadata().imageWith(requested).thenApply(image -> {
+            var topics = new TreeSet<>(requested.isEmpty() ? image.topics().keySet() : requested);
             if (cursor == null) {
                 return page(image, topics, 0, limit);
             }
@@ -56,14 +56,14 @@ final class TopicPartitionsRequests {
         });
     }
 
-    /** @param firstPartition of the first topic; the others are shown from 0 on */
+    /** @param firstPartition applies to the first topic; the others start at 0 */
     private DescribeTopicPartitionsResponseData page(
             MetadataImage image, SortedSet<String> topics, int firstPartition, int limit) {
         var response = new DescribeTopicPartitionsResponseData();
-        int room = Math.max(1, Math.min(limit, MOST_PARTITIONS));
+        int remaining = Math.max(1, Math.min(limit, MAX_PARTITIONS));
         int from = firstPartition;
         for (String name : topics) {
-            if (room == 0) {
+            if (remaining == 0) {
                 return response.setNextCursor(new Cursor().setTopicName(name).setPartitionIndex(0));
             }
             var described = new DescribeTopicPartitionsResponseTopic()
@@ -78,10 +78,10 @@ final class TopicPartitionsRequests {
                 continue;
             }
             described.setTopicId(KafkaBackend.uuid(topic.id()));
-            int end = (int) Math.min(topic.partitions().size(), (long) from + room);
+            int end = (int) Math.min(topic.partitions().size(), (long) from + remaining);
             for (int partition = from; partition < end; partition++) {
                 described.partitions().add(partition(topic, partition));
-                room--;
+                remaining--;
             }
             if (end < topic.partitions().size()) {
                 return response.setNextCursor(new Cursor().setTopicName(name).setPartitionIndex(end));

@@ -55,9 +55,9 @@ import org.apache.kafka.common.requests.CreatePartitionsRequest;
 import org.apache.kafka.common.requests.CreateTopicsRequest;
 
 /**
- * Creates topics and adds partitions. An answer waits for the {@linkplain LeaderHandler#awaitPreferredLeaders leaders} of the new partitions, and
- * is a success also if the request's timeout ends first: the partitions exist. A request with several faults gets the error
- * that Kafka finds first.
+ * Handles CreateTopics and CreatePartitions. A response waits for the {@linkplain LeaderHandler#awaitPreferredLeaders
+ * leaders} of the new partitions. It is a success even if that wait times out, because the partitions exist. A request
+ * with several faults gets the error that Kafka would find first.
  *
  * <p>Thread-safe.
  */
@@ -81,7 +81,10 @@ final class TopicRequests {
                 ApiKeys.CREATE_PARTITIONS, (context, request) -> addPartitions(request.data()));
     }
 
-    /** Ends before the request's timeout: Kafka's clients give up at that very moment, and their retry finds the topic. */
+    /**
+     * Expires before the request's timeout. Kafka's clients would retry at the timeout, and then get
+     * TOPIC_ALREADY_EXISTS.
+     */
     private record Deadline(long nanos) {
         static Deadline within(int timeoutMs) {
             long wait = Math.min(Duration.ofMillis(timeoutMs).toNanos() / 5 * 4, MAX_LEADER_WAIT.toNanos());
@@ -99,8 +102,8 @@ final class TopicRequests {
     }
 
     /**
-     * One result for each name. A name that comes twice is refused. If the others ask for too many partitions, the request
-     * fails as a whole, with a result for each entry.
+     * One result for each name. A duplicate name is refused. If the other entries add too many partitions, all entries
+     * fail.
      */
     private static <T, R> CompletableFuture<List<R>> forEachTopic(
             Collection<T> topics,
@@ -174,7 +177,7 @@ final class TopicRequests {
         MetadataImage image = backend.metadata().image();
         // The name may be free although this node's copy of the metadata still has it.
         CompletableFuture<MetadataImage> current =
-                holderOfName(topic.name(), image).isPresent()
+                collidingTopic(topic.name(), image).isPresent()
                         ? backend.metadata().freshImage()
                         : CompletableFuture.completedFuture(image);
         return current.thenCompose(now ->
@@ -185,8 +188,8 @@ final class TopicRequests {
                         .thenApply(led -> result(created)));
     }
 
-    /** The topic that has this name, or one that differs only in '.' and '_': Kafka takes those for the same. */
-    static Optional<String> holderOfName(String name, MetadataImage image) {
+    /** The topic with this name, or with one that differs only in '.' and '_', which Kafka treats as a collision. */
+    static Optional<String> collidingTopic(String name, MetadataImage image) {
         return image.topic(name).isPresent() || !Topic.hasCollisionChars(name)
                 ? image.topic(name).map(RegisteredTopic::name)
                 : image.topics().keySet().stream()
@@ -196,7 +199,7 @@ final class TopicRequests {
 
     private CreateTopicRequest newTopic(CreatableTopic topic, boolean validateOnly, MetadataImage image) {
         RequestException.throwIfPresent(TopicRules.checkNewName(topic.name(), image));
-        holderOfName(topic.name(), image).ifPresent(other -> {
+        collidingTopic(topic.name(), image).ifPresent(other -> {
             throw new InvalidTopicException("topic " + topic.name() + " collides with the existing topic " + other);
         });
         Map<String, String> configs = new HashMap<>();
@@ -229,7 +232,7 @@ final class TopicRequests {
                 .build();
     }
 
-    /** By partition. */
+    /** The replicas of each partition. */
     private static List<List<Integer>> assignments(CreatableTopic topic) {
         if (!topic.assignments().isEmpty()
                 && (topic.replicationFactor() != CreateTopicsRequest.NO_REPLICATION_FACTOR
@@ -300,27 +303,27 @@ final class TopicRequests {
     }
 
     private CompletableFuture<?> addPartitions(
-            CreatePartitionsTopic asked, boolean validateOnly, MetadataImage image, Deadline deadline) {
-        RegisteredTopic topic = image.topic(asked.name())
+            CreatePartitionsTopic entry, boolean validateOnly, MetadataImage image, Deadline deadline) {
+        RegisteredTopic topic = image.topic(entry.name())
                 .orElseThrow(() -> new RequestException(
-                        TopicRules.unknownTopic(asked.name(), image.topics().keySet())));
+                        TopicRules.unknownTopic(entry.name(), image.topics().keySet())));
         int before = topic.partitions().size();
-        if (asked.count() <= before) {
+        if (entry.count() <= before) {
             throw new InvalidPartitionsException(
-                    "the topic already has " + before + " partitions; " + asked.count() + " would be no increase");
-        } else if (asked.assignments() != null && asked.assignments().size() != asked.count() - before) {
+                    "the topic already has " + before + " partitions; " + entry.count() + " would be no increase");
+        } else if (entry.assignments() != null && entry.assignments().size() != entry.count() - before) {
             throw new InvalidReplicaAssignmentException("each new partition needs one assignment (or give null)");
         }
-        List<List<Integer>> assignments = asked.assignments() == null
+        List<List<Integer>> assignments = entry.assignments() == null
                 ? List.of()
-                : asked.assignments().stream()
+                : entry.assignments().stream()
                         .map(CreatePartitionsAssignment::brokerIds)
                         .toList();
         requireProposable(assignments, image);
-        // Kafka's tools have no way to say that the order of keys may break.
+        // Kafka's protocol has no flag to accept that keys move to other partitions.
         var change = AlterTopicRequest.newBuilder()
                 .setName(topic.name())
-                .setPartitions(asked.count())
+                .setPartitions(entry.count())
                 .setAcceptKeyOrderBreak(true)
                 .setDryRun(validateOnly)
                 .build();

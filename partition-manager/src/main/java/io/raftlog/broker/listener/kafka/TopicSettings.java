@@ -24,8 +24,8 @@ import org.apache.kafka.server.config.ConfigSynonym;
 import org.apache.kafka.server.config.ServerTopicConfigSynonyms;
 
 /**
- * The settings of topics. One that is set is shown with that value even where it has no effect: tools that keep topics in a
- * declared state would otherwise set it again and again.
+ * The configs of topics. A config that is set shows its value even if it has no effect here. Declarative tools would
+ * otherwise set it again on every run.
  *
  * <p>Thread-safe.
  */
@@ -52,7 +52,7 @@ final class TopicSettings implements ConfigResources {
         return backend.metadata().topic(name).thenApply(topic -> of(topic.configs(), topic.replicationFactor()));
     }
 
-    /** All settings of a topic for which these are set, by name. */
+    /** All configs of a topic with these overrides, sorted by name. */
     List<Setting> of(Map<String, String> set, int replicationFactor) {
         Map<String, Object> defaults =
                 TopicConfigs.values(TopicConfigs.effective(Map.of(), replicationFactor, nodeDefaults));
@@ -66,8 +66,8 @@ final class TopicSettings implements ConfigResources {
 
     private Setting setting(
             ConfigDef.ConfigKey key, boolean isSet, Map<String, Object> values, Map<String, Object> defaults) {
-        String byDefault = ConfigDef.convertToString(defaults.get(key.name), key.type);
-        String value = isSet ? ConfigDef.convertToString(values.get(key.name), key.type) : byDefault;
+        String defaultValue = ConfigDef.convertToString(defaults.get(key.name), key.type);
+        String value = isSet ? ConfigDef.convertToString(values.get(key.name), key.type) : defaultValue;
         ConfigSource defaultSource =
                 nodeDefaults.containsKey(key.name) && backend.config().set().containsKey(key.name)
                         ? ConfigSource.STATIC_BROKER_CONFIG
@@ -77,10 +77,10 @@ final class TopicSettings implements ConfigResources {
             synonyms.add(new Synonym(key.name, value, ConfigSource.TOPIC_CONFIG));
         }
         // Where brokers have a setting in several units, Kafka names none of them.
-        List<ConfigSynonym> ofBrokers =
+        List<ConfigSynonym> brokerSynonyms =
                 ServerTopicConfigSynonyms.ALL_TOPIC_CONFIG_SYNONYMS.getOrDefault(key.name, List.of());
-        if (ofBrokers.size() == 1) {
-            synonyms.add(new Synonym(ofBrokers.get(0).name(), byDefault, defaultSource));
+        if (brokerSynonyms.size() == 1) {
+            synonyms.add(new Synonym(brokerSynonyms.get(0).name(), defaultValue, defaultSource));
         }
         ConfigSource source = isSet ? ConfigSource.TOPIC_CONFIG : defaultSource;
         return new Setting(key.name, value, source, false, key.type, key.documentation, synonyms);

@@ -1,14 +1,13 @@
 /**
- * The port on which a node speaks Kafka's protocol. Requests are translated for the handlers that serve the gRPC port as
- * well; nothing is decided here.
+ * The listener for Kafka's protocol. It translates requests for the same handlers that serve gRPC.
  *
  * <pre>
- *  socket ─► RequestFrames ─► KafkaConnection ─► KafkaApis ─► MetadataRequests, ProduceRequests, FetchRequests, …
- *                                   │                              └─► broker.api, broker.group
- *  socket ◄── ResponseWriter ◄──────┘ in the order of the requests
+ *  socket ─► RequestFrames ─► KafkaConnection ─► KafkaApis ─► Api ─► MetadataRequests, ProduceRequests, …
+ *                                   │                  └─► KafkaPermissions          └─► handlers
+ *  socket ◄── ResponseWriter ◄──────┘ in request order
  * </pre>
  *
- * Messages are Kafka's own generated classes (kafka-clients), so that every version of each request is there.
+ * The messages are Kafka's own generated classes, so every version of each request is supported.
  */
 @NullMarked
 package io.raftlog.broker.listener.kafka;

@@ -19,21 +19,21 @@ import org.slf4j.LoggerFactory;
  */
 public final class BoundedAcceptor extends NioServerSocketChannel {
     private static final Logger LOG = LoggerFactory.getLogger(BoundedAcceptor.class);
-    private static final long WARN_EVERY_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final int most;
-    private final int mostOfOneAddress;
+    private final int maxConnections;
+    private final int maxPerIp;
     private final String hint;
     private final Map<InetAddress, Integer> open = new HashMap<>();
-    private int openInAll;
+    private int totalOpen;
     private long refused;
-    private long warnedAtNanos = System.nanoTime() - WARN_EVERY_NANOS;
+    private long warnedAtNanos = System.nanoTime() - WARNING_INTERVAL_NANOS;
 
-    /** @param hint what helps against refusals, for the log */
-    public BoundedAcceptor(int most, int mostOfOneAddress, String hint) {
+    /** @param hint how to avoid refused connections, for the log */
+    public BoundedAcceptor(int maxConnections, int maxPerIp, String hint) {
         this.hint = hint;
-        this.most = most;
-        this.mostOfOneAddress = mostOfOneAddress;
+        this.maxConnections = maxConnections;
+        this.maxPerIp = maxPerIp;
     }
 
     @Override
@@ -55,31 +55,31 @@ public final class BoundedAcceptor extends NioServerSocketChannel {
             return false;
         }
         InetAddress address = connection.remoteAddress().getAddress();
-        int ofAddress = open.getOrDefault(address, 0);
-        if (openInAll >= most || ofAddress >= mostOfOneAddress) {
-            warn(address, ofAddress);
+        int fromAddress = open.getOrDefault(address, 0);
+        if (totalOpen >= maxConnections || fromAddress >= maxPerIp) {
+            warn(address, fromAddress);
             return false;
         }
-        open.put(address, ofAddress + 1);
-        openInAll++;
+        open.put(address, fromAddress + 1);
+        totalOpen++;
         connection.closeFuture().addListener(closed -> release(address));
         return true;
     }
 
     private synchronized void release(InetAddress address) {
-        openInAll--;
+        totalOpen--;
         open.computeIfPresent(address, (key, count) -> count == 1 ? null : count - 1);
     }
 
-    private void warn(InetAddress address, int ofAddress) {
+    private void warn(InetAddress address, int fromAddress) {
         refused++;
-        if (System.nanoTime() - warnedAtNanos >= WARN_EVERY_NANOS) {
+        if (System.nanoTime() - warnedAtNanos >= WARNING_INTERVAL_NANOS) {
             warnedAtNanos = System.nanoTime();
             LOG.warn(
                     "a connection from {} is refused: {} are open, {} of them from there; {} were refused so far ({})",
                     address.getHostAddress(),
-                    openInAll,
-                    ofAddress,
+                    totalOpen,
+                    fromAddress,
                     refused,
                     hint);
         }

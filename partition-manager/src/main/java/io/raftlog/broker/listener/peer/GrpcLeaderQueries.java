@@ -45,9 +45,9 @@ import java.util.function.Supplier;
  * <p>Thread-safe.
  */
 public final class GrpcLeaderQueries implements LeaderQueries, AutoCloseable {
-    private static final Duration ONE_CALL = Duration.ofSeconds(2);
-    private static final Duration BETWEEN_ROUNDS = Duration.ofMillis(100);
-    private static final int ROUNDS = 10;
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(100);
+    private static final int MAX_ROUNDS = 10;
 
     private final int self;
     private final Supplier<MetadataImage> metadata;
@@ -80,33 +80,34 @@ public final class GrpcLeaderQueries implements LeaderQueries, AutoCloseable {
                         node -> node == self
                                 ? listOffsets.handle(partition, position)
                                 : listOffsets(node, partition, position))
-                .begin();
+                .start();
     }
 
     @Override
     public CompletableFuture<Long> timestampAt(PartitionId partition, long offset) {
         return new Search<Long>(
-                        partition, node -> node == self ? fetchHere(partition, offset) : fetch(node, partition, offset))
-                .begin();
+                        partition,
+                        node -> node == self ? fetchLocally(partition, offset) : fetch(node, partition, offset))
+                .start();
     }
 
     private CompletableFuture<TimedOffset> listOffsets(int node, PartitionId partition, OffsetPosition position) {
-        ListOffsetsPartition.Builder asked =
+        ListOffsetsPartition.Builder request =
                 ListOffsetsPartition.newBuilder().setPartition(Protos.partitionId(partition));
         if (position instanceof OffsetPosition.Earliest) {
-            asked.setEarliest(true);
+            request.setEarliest(true);
         } else if (position instanceof OffsetPosition.LastStable) {
-            asked.setLatest(true);
+            request.setLatest(true);
         } else if (position instanceof OffsetPosition.AtTime at) {
-            asked.setTimestamp(at.timestampMs());
+            request.setTimestamp(at.timestampMs());
         } else {
             throw new AssertionError(position);
         }
         return stub(node).thenCompose(stub -> {
             var call = new UnaryCall<io.raftlog.protocol.v1.ListOffsetsResponse>();
             stub.listOffsets(
-                    ListOffsetsRequest.newBuilder().addPartitions(asked).build(), call);
-            return call.answer().thenApply(response -> {
+                    ListOffsetsRequest.newBuilder().addPartitions(request).build(), call);
+            return call.result().thenApply(response -> {
                 ListedOffset listed = response.getPartitions(0);
                 if (listed.hasError()) {
                     throw Protos.exception(listed.getError());
@@ -128,7 +129,7 @@ public final class GrpcLeaderQueries implements LeaderQueries, AutoCloseable {
                                     .setMaxBytes(1))
                             .build(),
                     call);
-            return call.answer().thenApply(response -> {
+            return call.result().thenApply(response -> {
                 FetchedPartition fetched = response.getPartitions(0);
                 if (fetched.hasError()) {
                     throw Protos.exception(fetched.getError());
@@ -138,7 +139,7 @@ public final class GrpcLeaderQueries implements LeaderQueries, AutoCloseable {
         });
     }
 
-    private CompletableFuture<Long> fetchHere(PartitionId partition, long offset) {
+    private CompletableFuture<Long> fetchLocally(PartitionId partition, long offset) {
         return fetch.read(new io.raftlog.broker.api.FetchRequest(
                         Duration.ZERO, 0, 1, List.of(new Target(partition, offset, 1))))
                 .thenApply(reply -> {
@@ -161,7 +162,7 @@ public final class GrpcLeaderQueries implements LeaderQueries, AutoCloseable {
                 }
             }
             if (batch.count() == 0 && batch.nextOffset() > offset && batch.maxTimestamp() >= 0) {
-                // The end of a transaction. What compaction has emptied has no timestamp.
+                // An empty batch with a timestamp stands for a transaction marker. Compacted batches have none.
                 return batch.maxTimestamp();
             }
         }
@@ -181,8 +182,8 @@ public final class GrpcLeaderQueries implements LeaderQueries, AutoCloseable {
             }
             channel = channels.computeIfAbsent(address.get(), NodeChannel::new);
         }
-        return CompletableFuture.completedFuture(
-                BrokerGrpc.newStub(channel.connecting()).withDeadlineAfter(ONE_CALL.toMillis(), TimeUnit.MILLISECONDS));
+        return CompletableFuture.completedFuture(BrokerGrpc.newStub(channel.connecting())
+                .withDeadlineAfter(CALL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
     }
 
     @Override
@@ -192,22 +193,21 @@ public final class GrpcLeaderQueries implements LeaderQueries, AutoCloseable {
         channels.clear();
     }
 
-    /** One query until the leader has answered it. */
+    /** One query, which is retried on the replicas until the leader responds. */
     private final class Search<T> {
         private final PartitionId partition;
-        private final IntFunction<CompletableFuture<T>> ask;
+        private final IntFunction<CompletableFuture<T>> query;
         private final CompletableFuture<T> result = new CompletableFuture<>();
-        private final List<Integer> others = new ArrayList<>();
+        private final List<Integer> candidates = new ArrayList<>();
         private int round;
 
-        Search(PartitionId partition, IntFunction<CompletableFuture<T>> ask) {
+        Search(PartitionId partition, IntFunction<CompletableFuture<T>> query) {
             this.partition = partition;
-            this.ask = ask;
+            this.query = query;
         }
 
-        CompletableFuture<T> begin() {
-            others.addAll(replicas());
-            ask(self, true);
+        CompletableFuture<T> start() {
+            startRound();
             return result;
         }
 
@@ -223,8 +223,8 @@ public final class GrpcLeaderQueries implements LeaderQueries, AutoCloseable {
                     .toList();
         }
 
-        private void ask(int node, boolean followHint) {
-            CompletableFuture.completedFuture(node).thenCompose(ask::apply).whenComplete((value, thrown) -> {
+        private void send(int node, boolean followHint) {
+            CompletableFuture.completedFuture(node).thenCompose(query::apply).whenComplete((value, thrown) -> {
                 if (thrown == null) {
                     result.complete(value);
                     return;
@@ -238,7 +238,7 @@ public final class GrpcLeaderQueries implements LeaderQueries, AutoCloseable {
                 if (!failure.code().retriable()) {
                     result.completeExceptionally(failure);
                 } else if (followHint && leader.isPresent() && leader.get() != node) {
-                    ask(leader.get(), false);
+                    send(leader.get(), false);
                 } else {
                     next(failure);
                 }
@@ -246,18 +246,18 @@ public final class GrpcLeaderQueries implements LeaderQueries, AutoCloseable {
         }
 
         private void next(RequestException last) {
-            if (!others.isEmpty()) {
-                ask(others.remove(0), true);
-            } else if (++round < ROUNDS) {
-                timer.after(BETWEEN_ROUNDS, this::again);
+            if (!candidates.isEmpty()) {
+                send(candidates.remove(0), true);
+            } else if (++round < MAX_ROUNDS) {
+                timer.after(RETRY_BACKOFF, this::startRound);
             } else {
                 result.completeExceptionally(last);
             }
         }
 
-        private void again() {
-            others.addAll(replicas());
-            ask(self, true);
+        private void startRound() {
+            candidates.addAll(replicas());
+            send(self, true);
         }
     }
 }

@@ -24,13 +24,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection to one node. When its heartbeat stream ends it is opened again at once: a refused connection proves
- * that the process is gone. After that it is tried at intervals.
+ * The connection to one node. When its heartbeat stream ends, it reconnects at once, because a refused connection
+ * proves that the process has ended. Later attempts back off.
  *
  * <p>Thread-safe.
  */
 final class GrpcPeer {
-    private static final Duration REDIAL = Duration.ofMillis(200);
+    private static final Duration RECONNECT_BACKOFF = Duration.ofMillis(200);
     private static final Duration DESCRIBE_TIMEOUT = Duration.ofSeconds(5);
 
     private final int node;
@@ -61,30 +61,15 @@ final class GrpcPeer {
     }
 
     void watch() {
-        PeerGrpc.newStub(channel.connecting()).watch(request, new Beats());
+        PeerGrpc.newStub(channel.connecting()).watch(request, new HeartbeatObserver());
     }
 
-    CompletableFuture<PreVoteResponse> requestPreVotes(PreVoteRequest request, Duration within) {
-        CompletableFuture<PreVoteResponse> answer = new CompletableFuture<>();
+    CompletableFuture<PreVoteResponse> requestPreVotes(PreVoteRequest request, Duration timeout) {
+        var call = new UnaryCall<RequestPreVotesResponse>();
         PeerGrpc.newStub(channel.connecting())
-                .withDeadlineAfter(within.toMillis(), TimeUnit.MILLISECONDS)
-                .requestPreVotes(PeerWire.encode(request, clusterId), new StreamObserver<>() {
-                    @Override
-                    public void onNext(RequestPreVotesResponse response) {
-                        answer.complete(PeerWire.decode(response));
-                    }
-
-                    @Override
-                    public void onError(Throwable failure) {
-                        answer.completeExceptionally(failure);
-                    }
-
-                    @Override
-                    public void onCompleted() {
-                        answer.completeExceptionally(new IllegalStateException("the response is empty"));
-                    }
-                });
-        return answer;
+                .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS)
+                .requestPreVotes(PeerWire.encode(request, clusterId), call);
+        return call.result().thenApply(PeerWire::decode);
     }
 
     CompletableFuture<Optional<MetadataQuorum>> describeQuorum() {
@@ -92,7 +77,7 @@ final class GrpcPeer {
         PeerGrpc.newStub(channel.connecting())
                 .withDeadlineAfter(DESCRIBE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .describeQuorum(DescribeQuorumRequest.getDefaultInstance(), call);
-        return call.answer().thenApply(PeerWire::decode);
+        return call.result().thenApply(PeerWire::decode);
     }
 
     void close() {
@@ -100,12 +85,12 @@ final class GrpcPeer {
         channel.close();
     }
 
-    private final class Beats implements StreamObserver<Heartbeat> {
-        private boolean heard;
+    private final class HeartbeatObserver implements StreamObserver<Heartbeat> {
+        private boolean received;
 
         @Override
         public void onNext(Heartbeat beat) {
-            heard = true;
+            received = true;
             if (!closed && beat.getNodeId() == node) {
                 listener.beat(node, PeerWire.decode(beat));
             }
@@ -130,7 +115,7 @@ final class GrpcPeer {
             } else {
                 listener.broken(node, "lost the connection to " + address + ": " + describe(status));
             }
-            timer.after(heard ? Duration.ZERO : REDIAL, () -> {
+            timer.after(received ? Duration.ZERO : RECONNECT_BACKOFF, () -> {
                 if (!closed) {
                     watch();
                 }
@@ -140,10 +125,10 @@ final class GrpcPeer {
 
     /** Whether the node's machine refused the connection. A timeout is different: it proves nothing. */
     private static boolean isRefused(@Nullable Throwable cause) {
-        for (Throwable each = cause; each != null; each = each.getCause()) {
-            if (each instanceof ConnectTimeoutException) {
+        for (Throwable link = cause; link != null; link = link.getCause()) {
+            if (link instanceof ConnectTimeoutException) {
                 return false;
-            } else if (each instanceof ConnectException) {
+            } else if (link instanceof ConnectException) {
                 return true;
             }
         }

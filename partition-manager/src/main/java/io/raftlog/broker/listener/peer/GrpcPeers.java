@@ -36,13 +36,13 @@ public final class GrpcPeers implements PeerLinks {
     @Override
     public synchronized void watch(Map<Integer, NodeAddress> nodes, Listener listener) {
         open.entrySet().removeIf(link -> {
-            boolean gone = !Optional.ofNullable(nodes.get(link.getKey()))
+            boolean obsolete = !Optional.ofNullable(nodes.get(link.getKey()))
                     .map(routes::to)
                     .equals(Optional.of(link.getValue().address()));
-            if (gone) {
+            if (obsolete) {
                 link.getValue().close();
             }
-            return gone;
+            return obsolete;
         });
         nodes.forEach((node, address) -> {
             if (!closed && !open.containsKey(node)) {
@@ -54,8 +54,8 @@ public final class GrpcPeers implements PeerLinks {
     }
 
     @Override
-    public CompletableFuture<PreVoteResponse> requestPreVotes(int node, PreVoteRequest request, Duration within) {
-        return link(node).thenCompose(link -> link.requestPreVotes(request, within));
+    public CompletableFuture<PreVoteResponse> requestPreVotes(int node, PreVoteRequest request, Duration timeout) {
+        return link(node).thenCompose(link -> link.requestPreVotes(request, timeout));
     }
 
     /** Empty if that node does not lead the metadata group. Fails if there is no answer in time. */

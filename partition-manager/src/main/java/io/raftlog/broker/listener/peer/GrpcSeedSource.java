@@ -41,11 +41,10 @@ import org.jspecify.annotations.Nullable;
 public final class GrpcSeedSource implements SeedSource {
     private static final int MAX_RESPONSE_BYTES = 8 << 20;
     private static final int WINDOW_BYTES = 4 << 20;
-    /** Chunks that may be buffered here. */
-    private static final int CHUNKS_AHEAD = 8;
+    private static final int MAX_BUFFERED_CHUNKS = 8;
 
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
     private final IntFunction<Optional<NodeAddress>> addresses;
 
@@ -73,12 +72,12 @@ public final class GrpcSeedSource implements SeedSource {
     }
 
     /** A message from the other node, or the reason why the stream ended. */
-    private record Arrival(Optional<SeedResponse> response, String end) {}
+    private record StreamEvent(Optional<SeedResponse> response, String end) {}
 
     private static final class GrpcSession implements Session, ClientResponseObserver<SeedRequest, SeedResponse> {
         private final NodeAddress address;
         private final ManagedChannel channel;
-        private final BlockingQueue<Arrival> arrivals = new LinkedBlockingQueue<>();
+        private final BlockingQueue<StreamEvent> events = new LinkedBlockingQueue<>();
         private final ClientCallStreamObserver<SeedRequest> call;
         private @Nullable SeedManifest manifest;
 
@@ -98,22 +97,22 @@ public final class GrpcSeedSource implements SeedSource {
 
         @Override
         public void beforeStart(ClientCallStreamObserver<SeedRequest> starting) {
-            starting.disableAutoRequestWithInitial(CHUNKS_AHEAD);
+            starting.disableAutoRequestWithInitial(MAX_BUFFERED_CHUNKS);
         }
 
         @Override
         public void onNext(SeedResponse response) {
-            arrivals.add(new Arrival(Optional.of(response), ""));
+            events.add(new StreamEvent(Optional.of(response), ""));
         }
 
         @Override
         public void onError(Throwable failure) {
-            arrivals.add(new Arrival(Optional.empty(), "the connection broke: " + Status.fromThrowable(failure)));
+            events.add(new StreamEvent(Optional.empty(), "the connection broke: " + Status.fromThrowable(failure)));
         }
 
         @Override
         public void onCompleted() {
-            arrivals.add(new Arrival(Optional.empty(), "the transfer was ended"));
+            events.add(new StreamEvent(Optional.empty(), "the transfer was ended"));
         }
 
         private void open(UUID groupId, long atLeastIndex) throws IOException {
@@ -174,12 +173,13 @@ public final class GrpcSeedSource implements SeedSource {
 
         private SeedResponse take() throws IOException {
             try {
-                Arrival arrival = arrivals.poll(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
-                if (arrival == null) {
-                    throw new SeedUnavailableException(address + " sent nothing for " + PATIENCE.toSeconds() + " s");
+                StreamEvent event = events.poll(READ_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+                if (event == null) {
+                    throw new SeedUnavailableException(
+                            address + " sent nothing for " + READ_TIMEOUT.toSeconds() + " s");
                 }
-                SeedResponse response = arrival.response()
-                        .orElseThrow(() -> new SeedUnavailableException(address + ": " + arrival.end()));
+                SeedResponse response =
+                        event.response().orElseThrow(() -> new SeedUnavailableException(address + ": " + event.end()));
                 if (response.hasError()) {
                     throw new SeedUnavailableException(
                             address + ": " + response.getError().getMessage());

@@ -21,8 +21,8 @@ final class NodeChannel {
     /** gRPC accepts no less than ten seconds; the server permits five. */
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
 
-    private static final Duration KEEP_ALIVE_ANSWER = Duration.ofSeconds(2);
-    private static final int MAX_ANSWER_BYTES = 8 << 20;
+    private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(2);
+    private static final int MAX_RESPONSE_BYTES = 8 << 20;
 
     private final ManagedChannel channel;
 
@@ -31,15 +31,15 @@ final class NodeChannel {
                 .usePlaintext()
                 .directExecutor()
                 .disableRetry()
-                .maxInboundMessageSize(MAX_ANSWER_BYTES)
+                .maxInboundMessageSize(MAX_RESPONSE_BYTES)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
                 // Without keep-alive, a call that only waits would not notice that the other machine lost power.
                 .keepAliveTime(KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS)
-                .keepAliveTimeout(KEEP_ALIVE_ANSWER.toMillis(), TimeUnit.MILLISECONDS)
+                .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .build();
     }
 
-    /** For a call that is made now. The channel's own backoff between connection attempts grows to minutes. */
+    /** The channel for an immediate call. This resets gRPC's reconnect backoff, which grows to minutes. */
     Channel connecting() {
         if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
             channel.resetConnectBackoff();

@@ -50,7 +50,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase implements AutoClos
     private final Function<PreVoteRequest, CompletableFuture<PreVoteResponse>> preVotes;
     private final Supplier<Optional<MetadataQuorum>> quorum;
     private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
-    private final ScheduledThreadPoolExecutor beats =
+    private final ScheduledThreadPoolExecutor scheduler =
             new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raftlog-heartbeats"));
 
     /**
@@ -60,7 +60,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase implements AutoClos
      */
     public PeerService(
             Identity identity,
-            Duration beatEvery,
+            Duration interval,
             Supplier<PeerLinks.Beat> state,
             Function<PreVoteRequest, CompletableFuture<PreVoteResponse>> preVotes,
             Supplier<Optional<MetadataQuorum>> quorum) {
@@ -68,7 +68,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase implements AutoClos
         this.state = state;
         this.preVotes = preVotes;
         this.quorum = quorum;
-        beats.scheduleAtFixedRate(this::beatAll, 0, beatEvery.toNanos(), TimeUnit.NANOSECONDS);
+        scheduler.scheduleAtFixedRate(this::sendHeartbeats, 0, interval.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     @Override
@@ -83,7 +83,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase implements AutoClos
         Watcher watcher = new Watcher((ServerCallStreamObserver<Heartbeat>) out);
         watcher.out.setOnCancelHandler(() -> watchers.remove(watcher));
         try {
-            beats.execute(() -> {
+            scheduler.execute(() -> {
                 watchers.add(watcher);
                 watcher.beat(state.get());
             });
@@ -93,12 +93,12 @@ public final class PeerService extends PeerGrpc.PeerImplBase implements AutoClos
         }
     }
 
-    private void beatAll() {
+    private void sendHeartbeats() {
         try {
             PeerLinks.Beat now = state.get();
             watchers.forEach(watcher -> watcher.beat(now));
         } catch (RuntimeException e) {
-            // Thrown on, it would end all heartbeats, and the other nodes would suspect this one.
+            // An uncaught exception would cancel the periodic task, and the other nodes would suspect this one.
             LOG.error("a heartbeat could not be sent", e);
         }
     }
@@ -111,7 +111,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase implements AutoClos
     private final class Watcher {
         private final ServerCallStreamObserver<Heartbeat> out;
         /** The partitions in the last heartbeat on this stream; null before the first one. */
-        private @Nullable Map<PartitionId, Integer> told;
+        private @Nullable Map<PartitionId, Integer> lastReported;
 
         Watcher(ServerCallStreamObserver<Heartbeat> out) {
             this.out = out;
@@ -123,8 +123,8 @@ public final class PeerService extends PeerGrpc.PeerImplBase implements AutoClos
                     watchers.remove(this);
                 } else if (out.isReady()) {
                     // Otherwise heartbeats for a node that does not read would pile up here.
-                    out.onNext(PeerWire.encode(now, identity.nodeId(), told));
-                    told = now.leads().epochs();
+                    out.onNext(PeerWire.encode(now, identity.nodeId(), lastReported));
+                    lastReported = now.leads().epochs();
                 }
             } catch (RuntimeException e) {
                 watchers.remove(this);
@@ -166,6 +166,6 @@ public final class PeerService extends PeerGrpc.PeerImplBase implements AutoClos
     /** Sends no more heartbeats. */
     @Override
     public void close() {
-        beats.shutdownNow();
+        scheduler.shutdownNow();
     }
 }

@@ -27,18 +27,18 @@ final class PeerWire {
     private PeerWire() {}
 
     /**
-     * @param told the partitions in the previous heartbeat of this stream, with their epochs; null for the first one
+     * @param lastReported the partitions in the previous heartbeat of this stream, with their epochs; null for the first one
      */
-    static Heartbeat encode(PeerLinks.Beat beat, int nodeId, @Nullable Map<PartitionId, Integer> told) {
+    static Heartbeat encode(PeerLinks.Beat beat, int nodeId, @Nullable Map<PartitionId, Integer> lastReported) {
         Map<PartitionId, Integer> now = beat.leads().epochs();
-        Map<PartitionId, Integer> before = told == null ? Map.of() : told;
+        Map<PartitionId, Integer> before = lastReported == null ? Map.of() : lastReported;
         Heartbeat.Builder encoded = Heartbeat.newBuilder()
                 .setNodeId(nodeId)
                 .setIncarnation(beat.incarnation())
                 .setTakesNoRecords(beat.takesNoRecords())
                 .setTimeMs(beat.timeMs())
                 .setMetadataVersion(beat.metadataVersion())
-                .setAllLeaderships(told == null)
+                .setAllLeaderships(lastReported == null)
                 .setKafkaAddress(beat.kafkaAddress().map(NodeAddress::toString).orElse(""))
                 .setNewestLevel(beat.newestLevel());
         if (!now.equals(before)) {
@@ -71,7 +71,8 @@ final class PeerWire {
                         beat.getAllLeaderships(),
                         beat.getLeadershipsList().stream()
                                 .collect(Collectors.toMap(
-                                        one -> PartitionId.fromUuid(Protos.uuid("partition_id", one.getPartitionId())),
+                                        leadership -> PartitionId.fromUuid(
+                                                Protos.uuid("partition_id", leadership.getPartitionId())),
                                         Leadership::getEpoch,
                                         (first, second) -> second))),
                 beat.getKafkaAddress().isEmpty()

@@ -16,13 +16,13 @@ import java.util.concurrent.Semaphore;
  * <p>Thread-safe.
  */
 public final class SeedService extends SeedsGrpc.SeedsImplBase {
-    /** At a time. Each holds open files and a thread. */
-    private static final int MOST_STREAMS = 4;
+    /** Each concurrent stream holds open files and a thread. */
+    private static final int MAX_STREAMS = 4;
 
     private final SeedOffers offers;
     private final Throttle throttle;
     private final Executor executor;
-    private final Semaphore streams = new Semaphore(MOST_STREAMS);
+    private final Semaphore streams = new Semaphore(MAX_STREAMS);
 
     /** @param executor reads the files and waits for the receivers */
     public SeedService(SeedOffers offers, Throttle throttle, Executor executor) {

@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
  */
 final class SeedStream implements StreamObserver<SeedRequest> {
     private static final Logger LOG = LoggerFactory.getLogger(SeedStream.class);
-    /** After so long without progress the transfer ends: it keeps old files from being deleted. */
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    /** An idle transfer is ended, because it keeps old files from being deleted. */
+    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(1);
 
     private final SeedOffers offers;
     private final Throttle throttle;
@@ -50,7 +50,7 @@ final class SeedStream implements StreamObserver<SeedRequest> {
     private @Nullable SeedOffer offer;
     private @Nullable SeedReader reader;
     /** Whether a request is being handled. Guarded by this, like the next two fields. */
-    private boolean working;
+    private boolean busy;
 
     private boolean admitted;
     private boolean closed;
@@ -80,7 +80,7 @@ final class SeedStream implements StreamObserver<SeedRequest> {
     @Override
     public void onNext(SeedRequest request) {
         synchronized (this) {
-            working = true;
+            busy = true;
         }
         try {
             executor.execute(() -> work(request));
@@ -102,7 +102,7 @@ final class SeedStream implements StreamObserver<SeedRequest> {
         }
     }
 
-    private interface Work {
+    private interface Task {
         void run() throws IOException, InterruptedException;
     }
 
@@ -118,7 +118,7 @@ final class SeedStream implements StreamObserver<SeedRequest> {
         });
     }
 
-    private void work(Work work) {
+    private void work(Task work) {
         try {
             work.run();
         } catch (SeedUnavailableException e) {
@@ -190,11 +190,11 @@ final class SeedStream implements StreamObserver<SeedRequest> {
 
     /** False if the call has ended. */
     private synchronized boolean awaitReady() throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + IDLE_TIMEOUT.toNanos();
         while (!closed && !out.isReady()) {
             long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
             if (left <= 0) {
-                throw new SeedRejectedException("the receiver took nothing for " + PATIENCE.toSeconds() + " s");
+                throw new SeedRejectedException("the receiver took nothing for " + IDLE_TIMEOUT.toSeconds() + " s");
             }
             wait(left);
         }
@@ -222,7 +222,7 @@ final class SeedStream implements StreamObserver<SeedRequest> {
     }
 
     private synchronized void done() {
-        working = false;
+        busy = false;
         release();
     }
 
@@ -234,7 +234,7 @@ final class SeedStream implements StreamObserver<SeedRequest> {
 
     /** Closes the files, once no thread reads them. */
     private void release() {
-        if (!closed || working) {
+        if (!closed || busy) {
             return;
         }
         if (admitted) {

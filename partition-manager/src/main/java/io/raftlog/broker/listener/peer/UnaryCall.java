@@ -5,24 +5,24 @@ import java.util.concurrent.CompletableFuture;
 
 /** The response to a unary call that this node makes, as a future. */
 final class UnaryCall<T> implements StreamObserver<T> {
-    private final CompletableFuture<T> answer = new CompletableFuture<>();
+    private final CompletableFuture<T> result = new CompletableFuture<>();
 
-    CompletableFuture<T> answer() {
-        return answer;
+    CompletableFuture<T> result() {
+        return result;
     }
 
     @Override
     public void onNext(T response) {
-        answer.complete(response);
+        result.complete(response);
     }
 
     @Override
     public void onError(Throwable failure) {
-        answer.completeExceptionally(failure);
+        result.completeExceptionally(failure);
     }
 
     @Override
     public void onCompleted() {
-        answer.completeExceptionally(new IllegalStateException("the response is empty"));
+        result.completeExceptionally(new IllegalStateException("the response is empty"));
     }
 }

@@ -22,12 +22,12 @@ import org.junit.jupiter.api.Test;
 /** A server that returns as many bytes as requested, and callers that do not read them. */
 class CallLimitsTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
-    private static final Duration SOON = Duration.ofMillis(300);
-    private static final Duration NEVER = Duration.ofHours(1);
-    private static final String ASK = "test.Service/Ask";
+    private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
+    private static final Duration LONG_TIMEOUT = Duration.ofHours(1);
+    private static final String UNARY = "test.Service/Ask";
     private static final String FETCH = "raftlog.v1.Broker/Fetch";
     private static final String ECHO = "test.Service/Echo";
-    private static final int ANSWER_BYTES = 100_000;
+    private static final int RESPONSE_BYTES = 100_000;
 
     private @Nullable CallLimits limits;
     private @Nullable Server server;
@@ -44,20 +44,20 @@ class CallLimitsTest {
 
     @Test
     void aCallWhoseResponseIsNotReadIsCancelled() throws Exception {
-        CallLimits watched = serve(new CallLimits(SOON, 1 << 30, 1 << 30));
+        CallLimits tracked = serve(new CallLimits(SHORT_TIMEOUT, 1 << 30, 1 << 30));
         try (RawHttp2 caller = connect(0)) {
-            caller.call(1, ASK, number(ANSWER_BYTES));
+            caller.call(1, UNARY, number(RESPONSE_BYTES));
 
             assertThat(caller.next(RawHttp2.RST_STREAM).stream()).isEqualTo(1);
-            await().atMost(DEADLINE).until(() -> watched.held() == 0);
+            await().atMost(DEADLINE).until(() -> tracked.buffered() == 0);
         }
     }
 
     @Test
-    void aRequestThatNeverComesWholeEndsSometime() throws Exception {
-        CallLimits watched = serve(new CallLimits(SOON, 1 << 30, 1 << 30));
+    void anIncompleteRequestTimesOut() throws Exception {
+        CallLimits tracked = serve(new CallLimits(SHORT_TIMEOUT, 1 << 30, 1 << 30));
         try (RawHttp2 caller = connect(1 << 20)) {
-            caller.begin(1, ASK);
+            caller.begin(1, UNARY);
             caller.send(
                     RawHttp2.DATA,
                     0,
@@ -65,54 +65,54 @@ class CallLimitsTest {
                     ByteBuffer.allocate(20).putInt(1, 1 << 20).array());
 
             assertThat(caller.next(RawHttp2.RST_STREAM).stream()).isEqualTo(1);
-            await().atMost(DEADLINE).until(() -> watched.held() == 0);
+            await().atMost(DEADLINE).until(() -> tracked.buffered() == 0);
         }
     }
 
     @Test
-    void whoLetsTooMuchLieLosesTheCallsThatGoBeyond() throws Exception {
-        CallLimits watched = serve(new CallLimits(NEVER, 1_000_000, 1 << 30));
+    void callsAboveTheLimitOfAConnectionAreCancelled() throws Exception {
+        CallLimits tracked = serve(new CallLimits(LONG_TIMEOUT, 1_000_000, 1 << 30));
         try (RawHttp2 caller = connect(0);
                 RawHttp2 other = connect(1 << 20)) {
             for (int call = 0; call < 30; call++) {
-                caller.call(1 + 2 * call, ASK, number(ANSWER_BYTES));
+                caller.call(1 + 2 * call, UNARY, number(RESPONSE_BYTES));
             }
             for (int broken = 0; broken < 20; broken++) {
                 assertThat(caller.next(RawHttp2.RST_STREAM)).isNotNull();
             }
 
-            await().atMost(DEADLINE).until(() -> watched.held() <= 1_000_000 && watched.held() > 800_000);
-            other.call(1, ASK, number(ANSWER_BYTES));
+            await().atMost(DEADLINE).until(() -> tracked.buffered() <= 1_000_000 && tracked.buffered() > 800_000);
+            other.call(1, UNARY, number(RESPONSE_BYTES));
             assertThat(other.next(RawHttp2.DATA).stream()).isEqualTo(1);
         }
-        await().atMost(DEADLINE).until(() -> watched.held() == 0);
+        await().atMost(DEADLINE).until(() -> tracked.buffered() == 0);
     }
 
     @Test
-    void ofManyConnectionsThoseThatHoldMuchAreBrokenOff() throws Exception {
-        CallLimits watched = serve(new CallLimits(NEVER, 1 << 30, 3_000_000));
+    void aboveTheTotalLimitOnlyLargeConnectionsLoseCalls() throws Exception {
+        CallLimits tracked = serve(new CallLimits(LONG_TIMEOUT, 1 << 30, 3_000_000));
         try (RawHttp2 small = connect(0);
                 RawHttp2 large = connect(0)) {
-            small.call(1, ASK, number(ANSWER_BYTES));
+            small.call(1, UNARY, number(RESPONSE_BYTES));
             for (int call = 0; call < 60; call++) {
-                large.call(1 + 2 * call, ASK, number(ANSWER_BYTES));
+                large.call(1 + 2 * call, UNARY, number(RESPONSE_BYTES));
             }
             assertThat(large.next(RawHttp2.RST_STREAM)).isNotNull();
 
-            small.call(3, ASK, number(ANSWER_BYTES));
+            small.call(3, UNARY, number(RESPONSE_BYTES));
             small.send(RawHttp2.PING, 0, 0, new byte[8]);
             // The ping is answered after everything about the earlier calls.
             for (RawHttp2.Frame frame = small.next(); frame.type() != RawHttp2.PING; frame = small.next()) {
                 assertThat(frame.type()).isNotEqualTo(RawHttp2.RST_STREAM);
             }
-            assertThat(watched.held()).isGreaterThan(2_000_000);
+            assertThat(tracked.buffered()).isGreaterThan(2_000_000);
         }
-        await().atMost(DEADLINE).until(() -> watched.held() == 0);
+        await().atMost(DEADLINE).until(() -> tracked.buffered() == 0);
     }
 
     @Test
-    void partsOfRequestsCountToo() throws Exception {
-        CallLimits watched = serve(new CallLimits(NEVER, 50_000, 1 << 30));
+    void partialRequestsCountAsBuffered() throws Exception {
+        CallLimits tracked = serve(new CallLimits(LONG_TIMEOUT, 50_000, 1 << 30));
         try (RawHttp2 caller = connect(1 << 20)) {
             byte[] part = ByteBuffer.allocate(16_000).putInt(1, 1 << 20).array();
             for (int call = 0; call < 4; call++) {
@@ -122,18 +122,18 @@ class CallLimitsTest {
 
             assertThat(caller.next(RawHttp2.RST_STREAM)).isNotNull();
         }
-        await().atMost(DEADLINE).until(() -> watched.held() == 0);
+        await().atMost(DEADLINE).until(() -> tracked.buffered() == 0);
     }
 
     @Test
-    void streamsMayLastAndFetchesCountElsewhere() throws Exception {
-        serve(new CallLimits(SOON, 1_000, 1 << 30));
+    void streamsHaveNoTimeoutAndFetchResponsesAreNotCounted() throws Exception {
+        serve(new CallLimits(SHORT_TIMEOUT, 1_000, 1 << 30));
         try (RawHttp2 caller = connect(1 << 20)) {
             caller.begin(1, ECHO);
-            caller.call(3, FETCH, number(ANSWER_BYTES));
+            caller.call(3, FETCH, number(RESPONSE_BYTES));
             assertThat(endOf(3, caller).type()).isEqualTo(RawHttp2.HEADERS);
             // Nothing follows, so this call is cancelled; the stream has lasted longer.
-            caller.begin(5, ASK);
+            caller.begin(5, UNARY);
             assertThat(endOf(5, caller).type()).isEqualTo(RawHttp2.RST_STREAM);
 
             caller.send(RawHttp2.DATA, 0, 1, RawHttp2.message(number(7)));
@@ -155,20 +155,20 @@ class CallLimitsTest {
         server = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
                 .addStreamTracerFactory(with)
                 .addService(ServerServiceDefinition.builder("test.Service")
-                        .addMethod(AnyMethod.of(ASK, MethodDescriptor.MethodType.UNARY), answer())
+                        .addMethod(AnyMethod.of(UNARY, MethodDescriptor.MethodType.UNARY), respond())
                         .addMethod(
                                 AnyMethod.of(ECHO, MethodDescriptor.MethodType.BIDI_STREAMING),
                                 ServerCalls.asyncBidiStreamingCall(CallLimitsTest::echo))
                         .build())
                 .addService(ServerServiceDefinition.builder("raftlog.v1.Broker")
-                        .addMethod(AnyMethod.of(FETCH, MethodDescriptor.MethodType.UNARY), answer())
+                        .addMethod(AnyMethod.of(FETCH, MethodDescriptor.MethodType.UNARY), respond())
                         .build())
                 .build()
                 .start();
         return with;
     }
 
-    private static ServerCallHandler<byte[], byte[]> answer() {
+    private static ServerCallHandler<byte[], byte[]> respond() {
         return ServerCalls.asyncUnaryCall((request, out) -> {
             out.onNext(new byte[ByteBuffer.wrap(request).getInt()]);
             out.onCompleted();

@@ -85,7 +85,7 @@ class GrpcEndpointsTest {
             return Optional.empty();
         };
         var table = new StringBuilder();
-        try (var server = new MemoryFront(1 << 20, recording, NodeMeter.NONE)) {
+        try (var server = new MemoryGrpcServer(1 << 20, recording, NodeMeter.NONE)) {
             server.node.gate.stop();
             for (MethodDescriptor<?, ?> method : METHODS) {
                 checked.clear();
@@ -109,14 +109,14 @@ class GrpcEndpointsTest {
         };
         Authorizer denying = (caller, permission) -> Optional.of(Refusal.of(
                 ErrorCode.LIMIT_EXCEEDED, "denied for " + caller.address().getHostAddress()));
-        try (var server = new MemoryFront(1 << 20, denying, meter)) {
+        try (var server = new MemoryGrpcServer(1 << 20, denying, meter)) {
             for (MethodDescriptor<?, ?> method : METHODS) {
                 assertThat(call(server, method)).as(method.getFullMethodName()).contains("denied for 127.0.0.1");
             }
 
             assertThat(server.node.proposed).isEmpty();
             assertThat(server.partition.appends).isEmpty();
-            await().atMost(MemoryFront.DEADLINE)
+            await().atMost(MemoryGrpcServer.DEADLINE)
                     .untilAsserted(() -> assertThat(counted)
                             .containsExactlyInAnyOrderElementsOf(METHODS.stream()
                                     .map(method -> method.getBareMethodName() + " " + ErrorCode.LIMIT_EXCEEDED.label())
@@ -126,10 +126,10 @@ class GrpcEndpointsTest {
 
     /** The first response, or the status, as text. */
     @SuppressWarnings("unchecked") // The builder of a message builds the same type.
-    private static <Q, R> String call(MemoryFront server, MethodDescriptor<Q, R> method) {
+    private static <Q, R> String call(MemoryGrpcServer server, MethodDescriptor<Q, R> method) {
         var prototype = (Message)
                 Objects.requireNonNull(((PrototypeMarshaller<Q>) method.getRequestMarshaller()).getMessagePrototype());
-        var options = CallOptions.DEFAULT.withDeadlineAfter(MemoryFront.DEADLINE.toSeconds(), TimeUnit.SECONDS);
+        var options = CallOptions.DEFAULT.withDeadlineAfter(MemoryGrpcServer.DEADLINE.toSeconds(), TimeUnit.SECONDS);
         try {
             return String.valueOf(ClientCalls.blockingUnaryCall(
                     server.channel, method, options, (Q) filled(prototype.toBuilder(), server.id.getTopicId())));

@@ -45,8 +45,8 @@ class HeartbeatStreamTest {
     }
 
     @Test
-    void aNodeTellsWhatItLeadsWhetherItTakesRecordsItsTimeAndHowFarItsMetadataAre() throws Exception {
-        try (MemoryFront node = new MemoryFront(1 << 20);
+    void heartbeatsCarryLeadershipsAvailabilityTimeAndMetadataVersion() throws Exception {
+        try (MemoryGrpcServer node = new MemoryGrpcServer(1 << 20);
                 Liveness watcher = new Liveness(
                         WATCHER,
                         new LivenessSettings(Duration.ofMillis(20), Duration.ofMillis(500)),
@@ -74,11 +74,11 @@ class HeartbeatStreamTest {
             awaitLeader(watcher, led, Optional.empty());
 
             node.timeMs.set(OWN_MS / 2);
-            await().atMost(MemoryFront.DEADLINE).until(() -> clock.millis() < OWN_MS);
+            await().atMost(MemoryGrpcServer.DEADLINE).until(() -> clock.millis() < OWN_MS);
             assertThat(metadata.lag()).isEmpty();
 
             node.metadataVersion.set(9);
-            await().atMost(MemoryFront.DEADLINE)
+            await().atMost(MemoryGrpcServer.DEADLINE)
                     .untilAsserted(() -> assertThat(metadata.lag()).hasValueSatisfying(lag -> {
                         assertThat(lag.node()).isEqualTo(MemoryNode.NODE);
                         assertThat(lag.otherVersion()).isEqualTo(9);
@@ -87,11 +87,11 @@ class HeartbeatStreamTest {
     }
 
     private static void awaitLeader(Liveness watcher, PartitionId partition, Optional<LeaderAndEpoch> leader) {
-        await().atMost(MemoryFront.DEADLINE)
+        await().atMost(MemoryGrpcServer.DEADLINE)
                 .until(() -> watcher.leaders().find(partition).equals(leader));
     }
 
     private static void awaitMayLead(Liveness watcher, boolean may) {
-        await().atMost(MemoryFront.DEADLINE).until(() -> watcher.mayLead(MemoryNode.NODE) == may);
+        await().atMost(MemoryGrpcServer.DEADLINE).until(() -> watcher.mayLead(MemoryNode.NODE) == may);
     }
 }

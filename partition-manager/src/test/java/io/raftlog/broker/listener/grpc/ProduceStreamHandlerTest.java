@@ -25,101 +25,101 @@ import org.junit.jupiter.api.Test;
 class ProduceStreamHandlerTest {
     private static final int STREAM_BYTES = 300_000;
 
-    private MemoryFront front;
+    private MemoryGrpcServer server;
 
     @BeforeEach
     void start() throws Exception {
-        front = new MemoryFront(STREAM_BYTES);
+        server = new MemoryGrpcServer(STREAM_BYTES);
     }
 
     @AfterEach
     void stop() {
-        front.close();
+        server.close();
     }
 
     @Test
     void aRefusedBatchLeavesTheStreamOpenForTheNext() throws Exception {
-        ProducerCall producer = new ProducerCall(front.channel);
+        ProducerCall producer = new ProducerCall(server.channel);
         ByteBuffer broken = MemoryNode.batch(10);
         broken.put(20, (byte) ~broken.get(20));
 
-        producer.send(1, front.id, broken);
+        producer.send(1, server.id, broken);
         producer.send(
                 2,
                 PartitionId.newBuilder()
                         .setTopicId(ByteString.copyFromUtf8("short"))
                         .build(),
                 MemoryNode.batch(1));
-        producer.send(3, front.id, MemoryNode.batch(10));
+        producer.send(3, server.id, MemoryNode.batch(10));
 
-        assertThat(producer.answer().getError().getCode()).isEqualTo(ErrorCode.CORRUPT_BATCH.id());
-        assertThat(producer.answer().getError().getCode()).isEqualTo(ErrorCode.INVALID_REQUEST.id());
-        assertThat(producer.answer().hasError()).isFalse();
+        assertThat(producer.nextResponse().getError().getCode()).isEqualTo(ErrorCode.CORRUPT_BATCH.id());
+        assertThat(producer.nextResponse().getError().getCode()).isEqualTo(ErrorCode.INVALID_REQUEST.id());
+        assertThat(producer.nextResponse().hasError()).isFalse();
     }
 
     @Test
-    void aStreamIsReadNoFurtherThanItsBoundUntilAnswersAreGiven() throws Exception {
-        front.partition.holdBack = true;
-        ProducerCall producer = new ProducerCall(front.channel);
+    void aStreamIsNotReadWhileItsInFlightBytesAreAtTheLimit() throws Exception {
+        server.partition.holdBack = true;
+        ProducerCall producer = new ProducerCall(server.channel);
         for (int i = 0; i < 10; i++) {
-            producer.send(i, front.id, MemoryNode.batch(100_000));
+            producer.send(i, server.id, MemoryNode.batch(100_000));
         }
 
-        await().atMost(MemoryFront.DEADLINE).until(() -> front.partition.heldBack() == 3);
-        front.partition.holdBack = false;
-        front.partition.release();
+        await().atMost(MemoryGrpcServer.DEADLINE).until(() -> server.partition.heldBack() == 3);
+        server.partition.holdBack = false;
+        server.partition.release();
 
         for (int i = 0; i < 10; i++) {
-            assertThat(producer.answer().hasError()).isFalse();
+            assertThat(producer.nextResponse().hasError()).isFalse();
         }
-        assertThat(front.partition.heldBack()).isZero();
+        assertThat(server.partition.heldBack()).isZero();
     }
 
     @Test
-    void aStreamThatEndsIsEndedOnlyAfterItsLastAnswer() throws Exception {
-        front.partition.holdBack = true;
-        ProducerCall producer = new ProducerCall(front.channel);
-        producer.send(1, front.id, MemoryNode.batch(10));
-        await().atMost(MemoryFront.DEADLINE).until(() -> front.partition.heldBack() == 1);
+    void aHalfClosedStreamCompletesAfterItsLastResponse() throws Exception {
+        server.partition.holdBack = true;
+        ProducerCall producer = new ProducerCall(server.channel);
+        producer.send(1, server.id, MemoryNode.batch(10));
+        await().atMost(MemoryGrpcServer.DEADLINE).until(() -> server.partition.heldBack() == 1);
         producer.end();
         // On the same connection and thread: after this response, the end of the stream was handled.
-        front.broker().initProducer(InitProducerRequest.getDefaultInstance());
+        server.broker().initProducer(InitProducerRequest.getDefaultInstance());
 
-        front.partition.release();
+        server.partition.release();
 
-        assertThat(producer.answer().getCorrelationId()).isEqualTo(1);
-        await().atMost(MemoryFront.DEADLINE).until(() -> producer.ended.get() == 1);
+        assertThat(producer.nextResponse().getCorrelationId()).isEqualTo(1);
+        await().atMost(MemoryGrpcServer.DEADLINE).until(() -> producer.ended.get() == 1);
     }
 
     @Test
-    void batchesOfOneRequestAreAnsweredOneByOne() throws Exception {
-        ProducerCall producer = new ProducerCall(front.channel);
+    void eachBatchOfARequestGetsItsOwnResponse() throws Exception {
+        ProducerCall producer = new ProducerCall(server.channel);
         producer.send(ProduceRequest.newBuilder()
                 .setCorrelationId(7)
-                .setPartition(front.id)
+                .setPartition(server.id)
                 .addBatches(UnsafeByteOperations.unsafeWrap(MemoryNode.batch(10)))
                 .addBatches(ByteString.copyFromUtf8("no batch"))
                 .addBatches(UnsafeByteOperations.unsafeWrap(MemoryNode.batch(10)))
                 .build());
 
-        List<ProduceResponse> answers = new ArrayList<>();
+        List<ProduceResponse> responses = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            answers.add(producer.answer());
+            responses.add(producer.nextResponse());
         }
         producer.end();
-        answers.sort(Comparator.comparing(ProduceResponse::getCorrelationId));
-        assertThat(answers).extracting(ProduceResponse::getCorrelationId).containsExactly(7L, 8L, 9L);
-        assertThat(answers.get(0).getBaseOffset()).isZero();
-        assertThat(answers.get(1).getError().getCode()).isEqualTo(ErrorCode.INVALID_RECORD.id());
-        assertThat(answers.get(2).getBaseOffset()).isEqualTo(1);
+        responses.sort(Comparator.comparing(ProduceResponse::getCorrelationId));
+        assertThat(responses).extracting(ProduceResponse::getCorrelationId).containsExactly(7L, 8L, 9L);
+        assertThat(responses.get(0).getBaseOffset()).isZero();
+        assertThat(responses.get(1).getError().getCode()).isEqualTo(ErrorCode.INVALID_RECORD.id());
+        assertThat(responses.get(2).getBaseOffset()).isEqualTo(1);
     }
 
     @Test
     void aRequestWithoutBatchesOrWithTooManyEndsTheStream() throws Exception {
         for (int count : List.of(0, 65)) {
-            ProducerCall producer = new ProducerCall(front.channel);
+            ProducerCall producer = new ProducerCall(server.channel);
             producer.send(ProduceRequest.newBuilder()
-                    .setPartition(front.id)
+                    .setPartition(server.id)
                     .addAllBatches(Collections.nCopies(count, ByteString.EMPTY))
                     .build());
 

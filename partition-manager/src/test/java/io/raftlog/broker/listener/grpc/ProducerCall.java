@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** One producer's stream, as a client sees it. */
 final class ProducerCall implements ClientResponseObserver<ProduceRequest, ProduceResponse> {
-    private final BlockingQueue<ProduceResponse> answers = new LinkedBlockingQueue<>();
+    private final BlockingQueue<ProduceResponse> responses = new LinkedBlockingQueue<>();
     final AtomicInteger ended = new AtomicInteger();
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
     private final StreamObserver<ProduceRequest> out;
@@ -45,15 +45,15 @@ final class ProducerCall implements ClientResponseObserver<ProduceRequest, Produ
     }
 
     Status failure() throws Exception {
-        return Status.fromThrowable(failure.get(MemoryFront.DEADLINE.toSeconds(), TimeUnit.SECONDS));
+        return Status.fromThrowable(failure.get(MemoryGrpcServer.DEADLINE.toSeconds(), TimeUnit.SECONDS));
     }
 
-    ProduceResponse answer() throws InterruptedException {
-        ProduceResponse answer = answers.poll(MemoryFront.DEADLINE.toSeconds(), TimeUnit.SECONDS);
-        if (answer == null) {
+    ProduceResponse nextResponse() throws InterruptedException {
+        ProduceResponse response = responses.poll(MemoryGrpcServer.DEADLINE.toSeconds(), TimeUnit.SECONDS);
+        if (response == null) {
             throw new AssertionError("no answer");
         }
-        return answer;
+        return response;
     }
 
     @Override
@@ -61,7 +61,7 @@ final class ProducerCall implements ClientResponseObserver<ProduceRequest, Produ
 
     @Override
     public void onNext(ProduceResponse response) {
-        answers.add(response);
+        responses.add(response);
     }
 
     @Override

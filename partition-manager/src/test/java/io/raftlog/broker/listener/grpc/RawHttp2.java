@@ -25,7 +25,7 @@ public final class RawHttp2 implements Closeable {
     public static final int ACK = 1;
     public static final int END_HEADERS = 4;
 
-    private static final int PATIENCE_MS = 30_000;
+    private static final int TIMEOUT_MS = 30_000;
     private static final int INITIAL_WINDOW_SIZE = 4;
 
     private final Socket socket;
@@ -39,7 +39,7 @@ public final class RawHttp2 implements Closeable {
         this.socket = socket;
         this.out = socket.getOutputStream();
         this.in = new DataInputStream(socket.getInputStream());
-        socket.setSoTimeout(PATIENCE_MS);
+        socket.setSoTimeout(TIMEOUT_MS);
     }
 
     /** @param window bytes of a response that the other side may send; 0: none is ever read */

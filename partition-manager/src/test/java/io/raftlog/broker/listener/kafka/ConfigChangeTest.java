@@ -47,14 +47,14 @@ class ConfigChangeTest {
     }
 
     @Test
-    void replacingAllDeletesWhatIsNotNamed() {
+    void replacingAllDeletesTheOtherConfigs() {
         var change = new ConfigChange(List.of(operation(OpType.SET, "retention.ms", "6")), true);
 
         assertThat(change.applyTo(SET, TopicConfigs.definitions())).isEqualTo(Map.of("retention.ms", "6"));
     }
 
     @Test
-    void whatHasNoMeaningIsRefused() {
+    void invalidOperationsAreRefused() {
         assertThatThrownBy(() -> change(operation(OpType.APPEND, "retention.ms", "6")))
                 .isInstanceOf(InvalidConfigurationException.class);
         assertThatThrownBy(() -> change(operation(OpType.SET, "retention.ms", null)))

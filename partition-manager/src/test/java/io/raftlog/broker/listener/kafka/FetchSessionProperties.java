@@ -32,20 +32,20 @@ import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.utils.LogContext;
 
-/** Sessions as Kafka's own client keeps them: it learns the same as one that names everything and is told everything. */
+/** With Kafka's own client code, a fetch session yields the same results as full fetches. */
 class FetchSessionProperties {
     private static final int STEPS = 150;
-    private static final int MOST_PARTITIONS = 20;
+    private static final int MAX_PARTITIONS = 20;
     private static final Map<String, Uuid> IDS = Map.of("a", new Uuid(0, 1), "b", new Uuid(0, 2), "c", new Uuid(0, 3));
-    /** The last in which topics are named. */
+    /** The last version that identifies topics by name. */
     private static final short BY_NAME = 12;
 
     private long now;
-    private final FetchSessions sessions = new FetchSessions(MOST_PARTITIONS, new Random(1), () -> now);
+    private final FetchSessions sessions = new FetchSessions(MAX_PARTITIONS, new Random(1), () -> now);
 
-    /** What a node says of a partition. */
+    /** The state of a partition on the node. */
     private record State(long start, long end, short error) {
-        PartitionData answer(int partition, long position) {
+        PartitionData response(int partition, long position) {
             return new PartitionData()
                     .setPartitionIndex(partition)
                     .setErrorCode(error)
@@ -62,23 +62,23 @@ class FetchSessionProperties {
             return error == Errors.NONE.code() && position < end;
         }
 
-        static State of(PartitionData answer) {
-            return new State(answer.logStartOffset(), answer.highWatermark(), answer.errorCode());
+        static State of(PartitionData response) {
+            return new State(response.logStartOffset(), response.highWatermark(), response.errorCode());
         }
     }
 
     private final class Client {
         final FetchSessionHandler handler = new FetchSessionHandler(new LogContext(), 1);
         final Map<TopicPartition, Long> positions = new HashMap<>();
-        final Map<TopicPartition, State> told = new HashMap<>();
+        final Map<TopicPartition, State> received = new HashMap<>();
         boolean knowsIds = true;
         /** How many partitions the last request and its answer named. */
-        int asked;
+        int requestedPartitions;
 
-        int answered;
+        int returnedPartitions;
 
         /** @return false if it was refused */
-        boolean fetch(Map<TopicPartition, State> node, boolean answerIsLost) {
+        boolean fetch(Map<TopicPartition, State> node, boolean responseIsLost) {
             FetchSessionHandler.Builder builder = handler.newBuilder();
             positions.forEach((partition, position) -> builder.add(
                     partition,
@@ -95,12 +95,12 @@ class FetchSessionProperties {
                     .removed(built.toForget())
                     .replaced(built.toReplace())
                     .build(version);
-            asked = built.toSend().size();
+            requestedPartitions = built.toSend().size();
 
             // As the node reads it: without the fields that this version lacks.
-            FetchSessions.Begun begun = sessions.begin(
+            FetchSessions.Lookup lookup = sessions.begin(
                     FetchRequest.parse(request.serialize(), version).data(), version > BY_NAME);
-            if (begun instanceof FetchSessions.Refused refused) {
+            if (lookup instanceof FetchSessions.Refused refused) {
                 assertThat(refused.error())
                         .isIn(Errors.FETCH_SESSION_ID_NOT_FOUND, Errors.FETCH_SESSION_TOPIC_ID_ERROR);
                 handler.handleResponse(
@@ -109,57 +109,57 @@ class FetchSessionProperties {
                         version);
                 return false;
             }
-            FetchSession session = (FetchSession) begun;
-            FetchResponseData answer = answer(session.wanted(), node);
-            session.keepNews(answer.responses());
-            answer.setSessionId(sessions.idOf(session));
-            if (answerIsLost) {
+            FetchSession session = (FetchSession) lookup;
+            FetchResponseData response = response(session.topics(), node);
+            session.removeUnchanged(response.responses());
+            response.setSessionId(sessions.idOf(session));
+            if (responseIsLost) {
                 handler.handleError(DisconnectException.INSTANCE);
             } else {
-                assertThat(handler.handleResponse(FetchResponse.of(answer), version))
+                assertThat(handler.handleResponse(FetchResponse.of(response), version))
                         .isTrue();
-                learn(answer, node);
+                learn(response, node);
             }
             return true;
         }
 
-        private FetchResponseData answer(List<FetchTopic> wanted, Map<TopicPartition, State> node) {
+        private FetchResponseData response(List<FetchTopic> topics, Map<TopicPartition, State> node) {
             Map<TopicPartition, Long> understood = new HashMap<>();
-            FetchResponseData answer = new FetchResponseData();
-            for (FetchTopic topic : wanted) {
+            FetchResponseData response = new FetchResponseData();
+            for (FetchTopic topic : topics) {
                 List<PartitionData> partitions = new ArrayList<>();
                 for (FetchPartition partition : topic.partitions()) {
                     TopicPartition name =
                             new TopicPartition(nameOf(topic.topic(), topic.topicId()), partition.partition());
                     understood.put(name, partition.fetchOffset());
-                    partitions.add(of(name, node).answer(partition.partition(), partition.fetchOffset()));
+                    partitions.add(of(name, node).response(partition.partition(), partition.fetchOffset()));
                 }
-                answer.responses()
+                response.responses()
                         .add(new FetchableTopicResponse()
                                 .setTopic(topic.topic())
                                 .setTopicId(topic.topicId())
                                 .setPartitions(partitions));
             }
             assertThat(understood).isEqualTo(positions);
-            return answer;
+            return response;
         }
 
-        private void learn(FetchResponseData answer, Map<TopicPartition, State> node) {
+        private void learn(FetchResponseData response, Map<TopicPartition, State> node) {
             Set<TopicPartition> withRecords = new HashSet<>();
-            answered = 0;
-            for (FetchableTopicResponse topic : answer.responses()) {
+            returnedPartitions = 0;
+            for (FetchableTopicResponse topic : response.responses()) {
                 for (PartitionData data : topic.partitions()) {
                     TopicPartition name =
                             new TopicPartition(nameOf(topic.topic(), topic.topicId()), data.partitionIndex());
-                    told.put(name, State.of(data));
-                    answered++;
+                    received.put(name, State.of(data));
+                    returnedPartitions++;
                     if (data.records().sizeInBytes() > 0) {
                         withRecords.add(name);
                     }
                 }
             }
             positions.forEach((partition, position) -> {
-                assertThat(told.get(partition)).isEqualTo(of(partition, node));
+                assertThat(received.get(partition)).isEqualTo(of(partition, node));
                 assertThat(withRecords.contains(partition))
                         .isEqualTo(of(partition, node).hasRecords(position));
             });
@@ -215,7 +215,7 @@ class FetchSessionProperties {
                 case 4, 5 -> client.positions.put(one, (long) random.nextInt(5));
                 case 6 -> client.positions.remove(one);
                 case 7 -> client.knowsIds = random.nextInt(4) > 0;
-                case 8 -> now += random.nextLong(2 * FetchSessions.KEPT_FOR.toNanos());
+                case 8 -> now += random.nextLong(2 * FetchSessions.EVICTION_TIME.toNanos());
                 default -> {
                     if (!client.positions.isEmpty() && !client.fetch(node, random.nextInt(10) == 0)) {
                         assertThat(client.fetch(node, false))
@@ -228,26 +228,26 @@ class FetchSessionProperties {
     }
 
     @Example
-    void whatDoesNotChangeIsNamedOnce() {
+    void unchangedPartitionsAreSentOnlyOnce() {
         Map<TopicPartition, State> node = emptyNode();
         Client client = new Client();
         node.keySet().forEach(partition -> client.positions.put(partition, 0L));
         client.fetch(node, false);
-        int first = client.asked + client.answered;
+        int first = client.requestedPartitions + client.returnedPartitions;
 
         client.fetch(node, false);
-        int quiet = client.asked + client.answered;
+        int quiet = client.requestedPartitions + client.returnedPartitions;
         node.put(new TopicPartition("b", 3), new State(0, 1, Errors.NONE.code()));
         client.fetch(node, false);
 
         assertThat(first).isEqualTo(2 * node.size());
         assertThat(quiet).isZero();
-        assertThat(client.asked).isZero();
-        assertThat(client.answered).isEqualTo(1);
+        assertThat(client.requestedPartitions).isZero();
+        assertThat(client.returnedPartitions).isEqualTo(1);
     }
 
     @Example
-    void whereThereIsNoRoomAClientWaitsForASessionThatNobodyUses() {
+    void aFullCacheAdmitsANewSessionOnlyByEvictingAnIdleOne() {
         Map<TopicPartition, State> node = emptyNode();
         List<Client> clients = List.of(new Client(), new Client());
         for (Client client : clients) {
@@ -256,7 +256,7 @@ class FetchSessionProperties {
         }
         int beforeItsTime = clients.get(1).handler.sessionId();
 
-        now += FetchSessions.KEPT_FOR.toNanos() + 1;
+        now += FetchSessions.EVICTION_TIME.toNanos() + 1;
         clients.get(1).fetch(node, false);
 
         assertThat(clients.get(0).handler.sessionId()).isNotZero();

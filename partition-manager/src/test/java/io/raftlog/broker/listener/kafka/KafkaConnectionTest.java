@@ -81,7 +81,7 @@ class KafkaConnectionTest {
 
     @ParameterizedTest
     @MethodSource("versionsOfFetch")
-    void aClientOfAnyVersionIsToldThatAnotherNodeLeads(int version) throws NodeStartException {
+    void aFetchFromAFollowerFailsInEveryVersion(int version) throws NodeStartException {
         MemoryNode node = new MemoryNode();
         RegisteredTopic topic = node.topic("t", 1);
         node.host(topic.partitionId(0)).leaderId = OTHER;
@@ -90,14 +90,14 @@ class KafkaConnectionTest {
 
         client.writeInbound(fetch(version, topic));
 
-        FetchResponseData answer = answerTo(version, client.readOutbound());
-        assertThat(answer.responses().get(0).partitions().get(0).errorCode())
+        FetchResponseData response = parseFetch(version, client.readOutbound());
+        assertThat(response.responses().get(0).partitions().get(0).errorCode())
                 .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());
-        assertThat(node.fetchMemory.taken()).isZero();
+        assertThat(node.fetchMemory.usedBytes()).isZero();
     }
 
     @Test
-    void aRequestThatTakesLongerThanAMinuteToArriveEndsTheConnectionAndTheNextGoesOn() {
+    void aReadTimeoutClosesTheConnectionAndReleasesItsMemory() {
         apis.serve(
                 ApiKeys.METADATA, (context, request) -> CompletableFuture.completedFuture(new MetadataResponseData()));
         RequestMemory small = new RequestMemory(1);
@@ -119,12 +119,11 @@ class KafkaConnectionTest {
         assertThat(stalled.isOpen()).isFalse();
         assertThat(other.outboundMessages()).hasSize(1);
         assertThat(other.config().isAutoRead()).isTrue();
-        assertThat(small.taken()).isZero();
+        assertThat(small.usedBytes()).isZero();
     }
 
-    /** A pause of the client, or a wait for memory, is not the request's. */
     @Test
-    void aRequestThatBeginsAfterALongPauseHasItsMinute() {
+    void idleTimeDoesNotCountTowardsTheReadTimeout() {
         EmbeddedChannel client = connect(memory);
         client.advanceTimeBy(9, TimeUnit.MINUTES);
         client.runScheduledPendingTasks();
@@ -148,31 +147,31 @@ class KafkaConnectionTest {
         assertThat(node.host(topic.partitionId(0)).appends).containsExactly(2);
         assertThat(node.host(topic.partitionId(1)).appends).containsExactly(1);
         assertThat(client.outboundMessages()).hasSize(3);
-        assertThat(memory.taken()).isZero();
+        assertThat(memory.usedBytes()).isZero();
     }
 
     @Test
     void aRequestOfAnotherKindWaitsForTheProduceRequestsBeforeItAndThoseAfterItWaitForIt() throws NodeStartException {
         Producing producing = producing();
-        List<CompletableFuture<MetadataResponseData>> begun = new ArrayList<>();
+        List<CompletableFuture<MetadataResponseData>> started = new ArrayList<>();
         apis.serve(ApiKeys.METADATA, (context, request) -> {
-            begun.add(new CompletableFuture<>());
-            return begun.get(begun.size() - 1);
+            started.add(new CompletableFuture<>());
+            return started.get(started.size() - 1);
         });
         producing.partition.holdBack = true;
         EmbeddedChannel client = connect(memory);
 
         client.writeInbound(producing.request(), producing.request(), metadata(), metadata(), producing.request());
         assertThat(producing.partition.heldBack()).isEqualTo(2);
-        assertThat(begun).isEmpty();
+        assertThat(started).isEmpty();
         assertThat(client.config().isAutoRead()).isFalse();
 
         producing.partition.release();
         for (int i = 0; i < 2; i++) {
             client.runPendingTasks();
-            assertThat(begun).hasSize(i + 1);
+            assertThat(started).hasSize(i + 1);
             assertThat(producing.partition.heldBack()).isZero();
-            begun.get(i).complete(new MetadataResponseData());
+            started.get(i).complete(new MetadataResponseData());
         }
         client.runPendingTasks();
 
@@ -194,29 +193,29 @@ class KafkaConnectionTest {
                 client.writeInbound(produce(producing.topic, 0, 900_000));
             }
         }
-        assertThat(shared.taken()).as("leaves room for other clients").isBetween(32L << 20, 56L << 20);
+        assertThat(shared.usedBytes()).as("leaves room for other clients").isBetween(32L << 20, 56L << 20);
         producing.partition.release();
 
         assertThat(clients.stream().flatMap(client -> errors(client).stream()))
                 .hasSize(sent)
                 .containsOnly(Errors.NONE);
         assertThat(clients).allMatch(client -> client.config().isAutoRead());
-        assertThat(shared.taken()).isZero();
+        assertThat(shared.usedBytes()).isZero();
     }
 
     @Test
-    void batchesOfAClientThatHasGoneKeepTheirMemoryUntilTheyAreAppended() throws NodeStartException {
+    void batchesOfADisconnectedClientKeepTheirMemoryUntilTheyAreAppended() throws NodeStartException {
         Producing producing = producing();
         producing.partition.holdBack = true;
         EmbeddedChannel client = connect(memory);
         client.writeInbound(producing.request());
 
         client.close();
-        long held = memory.taken();
+        long held = memory.usedBytes();
         producing.partition.release();
 
         assertThat(held).isPositive();
-        assertThat(memory.taken()).isZero();
+        assertThat(memory.usedBytes()).isZero();
     }
 
     @Test
@@ -272,7 +271,7 @@ class KafkaConnectionTest {
 
         client.writeInbound(fetch(version, topic));
 
-        FetchResponseData response = answerTo(version, client.readOutbound());
+        FetchResponseData response = parseFetch(version, client.readOutbound());
         assertThat(response.errorCode()).isZero();
         assertThat(response.responses().get(0).partitions().get(0).errorCode())
                 .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());
@@ -305,7 +304,7 @@ class KafkaConnectionTest {
     }
 
     @Test
-    void aProducerThatAwaitsEachAnswerMayRetryAtOnce() throws NodeStartException {
+    void aProducerThatDoesNotPipelineMayRetryAtOnce() throws NodeStartException {
         Producing producing = producing();
         EmbeddedChannel client = connect(memory);
         producing.partition.leaderId = 0;
@@ -319,8 +318,8 @@ class KafkaConnectionTest {
 
     @Test
     void theDefaultLimitOfConnectionsFollowsOpenFilesAndHeap() {
-        assertThat(KafkaFront.defaultMaxConnections(20_000, 384 << 20)).isEqualTo(10_000);
-        assertThat(KafkaFront.defaultMaxConnections(1 << 20, 384 << 20)).isEqualTo(24_576);
+        assertThat(KafkaListener.defaultMaxConnections(20_000, 384 << 20)).isEqualTo(10_000);
+        assertThat(KafkaListener.defaultMaxConnections(1 << 20, 384 << 20)).isEqualTo(24_576);
     }
 
     /** A topic of two partitions, and the first of them. */
@@ -355,7 +354,7 @@ class KafkaConnectionTest {
         }
     }
 
-    /** Takes the answers to produce requests that have been sent. */
+    /** Reads the errors of the produce responses that have been sent. */
     private static List<Errors> errors(EmbeddedChannel client) {
         client.runPendingTasks();
         short version = ApiKeys.PRODUCE.latestVersion();
@@ -371,7 +370,7 @@ class KafkaConnectionTest {
     }
 
     @Test
-    void anAnswerThatCannotBeWrittenEndsTheConnectionAndKeepsNothing() throws NodeStartException {
+    void anUnserializableResponseClosesTheConnectionAndIsReleased() throws NodeStartException {
         short version = ApiKeys.FETCH.oldestVersion();
         var message = new FetchResponseData();
         message.nodeEndpoints().add(new NodeEndpoint().setNodeId(OTHER).setHost("of a later version"));
@@ -396,7 +395,7 @@ class KafkaConnectionTest {
     private EmbeddedChannel connect(RequestMemory shared) {
         RequestFrames frames = new RequestFrames(shared, 1 << 20);
         return new EmbeddedChannel(
-                frames, new KafkaConnection(apis, new ClientFaults(), frames, Duration.ofMinutes(10))) {
+                frames, new KafkaConnection(apis, new ClientErrorLog(), frames, Duration.ofMinutes(10))) {
             @Override
             protected SocketAddress remoteAddress0() {
                 return new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
@@ -440,7 +439,7 @@ class KafkaConnectionTest {
         return Unpooled.buffer().writeInt(request.remaining()).writeBytes(request);
     }
 
-    private static FetchResponseData answerTo(int version, ByteBuf response) {
+    private static FetchResponseData parseFetch(int version, ByteBuf response) {
         ByteBuffer bytes = response.skipBytes(Integer.BYTES).nioBuffer();
         ResponseHeader.parse(bytes, ApiKeys.FETCH.responseHeaderVersion((short) version));
         return new FetchResponseData(new ByteBufferAccessor(bytes), (short) version);

@@ -125,7 +125,7 @@ class KafkaPermissionsTest {
     private final List<String> counted = new ArrayList<>();
 
     @AutoClose
-    private final Liveness liveness = MemoryBackend.livenessOfNobody();
+    private final Liveness liveness = MemoryBackend.livenessWithoutPeers();
 
     @Test
     void everyKeyNeedsItsPermissions() throws Exception {
@@ -187,7 +187,7 @@ class KafkaPermissionsTest {
             }
         };
         var api = new Api(authorizer, node.gate, meter);
-        return KafkaFront.apis(
+        return KafkaListener.apis(
                 MemoryBackend.of(node, liveness, () -> new NodeAddress("127.0.0.1", 9092), api),
                 InstantSource.system());
     }

@@ -18,56 +18,56 @@ import org.junit.jupiter.api.Test;
 
 /** How responses to Kafka's clients wait for leaders. */
 class LeaderWaitTest {
-    private static final Duration PATIENCE = Duration.ofMillis(100);
+    private static final Duration TIMEOUT = Duration.ofMillis(100);
     private static final int OTHER = 2;
-    private static final int NOBODY = 0;
+    private static final int NO_LEADER = 0;
 
     private final MemoryNode node = new MemoryNode();
     private final RegisteredTopic topic = node.topic("t", 1);
     private final MemoryPartition partition = node.host(topic.partitionId(0));
 
-    /** A client asks at once when its connection to the leader ends, and this node may not suspect anything yet. */
+    /** A client requests metadata as soon as its connection breaks, before this node suspects the leader. */
     @Test
     void aLeaderWhoseProcessHasJustEndedIsNoLeader() throws NodeStartException {
         partition.leaderId = OTHER;
         try (Liveness liveness = MemoryBackend.livenessOf(OTHER, new MemoryBackend.NoLinks() {
             @Override
             public CompletableFuture<PreVoteResponse> requestPreVotes(
-                    int asked, PreVoteRequest request, Duration within) {
+                    int peer, PreVoteRequest request, Duration timeout) {
                 return CompletableFuture.failedFuture(new ConnectException("Connection refused"));
             }
         })) {
             LeaderHandler leaders = MemoryBackend.of(node, liveness).leaders();
 
-            CompletableFuture<?> led = leaders.awaitLiveLeaders(List.of(topic), PATIENCE);
-            node.timePasses();
+            CompletableFuture<?> led = leaders.awaitLiveLeaders(List.of(topic), TIMEOUT);
+            node.runTimers();
             boolean tooEarly = led.isDone();
             partition.leaderId = MemoryNode.NODE;
-            node.timePasses();
+            node.runTimers();
 
             assertThat(tooEarly).isFalse();
             assertThat(led).isCompleted();
         }
     }
 
-    /** Other answers on the same connections would wait, too, each time that a client asks for the missing leader. */
+    /** Each wait would also delay the other responses on its connection. */
     @Test
-    void nobodyWaitsForAPartitionThatStaysWithoutLeader() throws NodeStartException {
-        partition.leaderId = NOBODY;
+    void afterATimeoutLaterRequestsDoNotWaitUntilThereWasALeader() throws NodeStartException {
+        partition.leaderId = NO_LEADER;
         try (Liveness liveness = MemoryBackend.livenessOf(OTHER)) {
             LeaderHandler leaders = MemoryBackend.of(node, liveness).leaders();
-            CompletableFuture<Void> first = leaders.awaitLiveLeaders(List.of(topic), PATIENCE);
+            CompletableFuture<Void> first = leaders.awaitLiveLeaders(List.of(topic), TIMEOUT);
             boolean waits = !first.isDone();
             for (int i = 0; !first.isDone() && i < 100; i++) {
-                node.timePasses();
+                node.runTimers();
             }
 
             boolean waitsAgain =
-                    !leaders.awaitLiveLeaders(List.of(topic), PATIENCE).isDone();
+                    !leaders.awaitLiveLeaders(List.of(topic), TIMEOUT).isDone();
             partition.leaderId = MemoryNode.NODE;
-            node.timePasses();
-            partition.leaderId = NOBODY;
-            CompletableFuture<Void> afterTheNextLeader = leaders.awaitLiveLeaders(List.of(topic), PATIENCE);
+            node.runTimers();
+            partition.leaderId = NO_LEADER;
+            CompletableFuture<Void> afterTheNextLeader = leaders.awaitLiveLeaders(List.of(topic), TIMEOUT);
 
             assertThat(waits).isTrue();
             assertThat(first).isCompleted();
@@ -79,7 +79,7 @@ class LeaderWaitTest {
     @Test
     void anotherLeaderDoesNotEndTheWait() throws NodeStartException {
         int preferred = topic.partitions().get(0).preferredLeader();
-        try (Liveness liveness = MemoryBackend.livenessOfNobody()) {
+        try (Liveness liveness = MemoryBackend.livenessWithoutPeers()) {
             var leaders = MemoryBackend.of(node, liveness).leaders();
 
             for (int leader : new int[] {0, preferred + 1, preferred}) {
@@ -94,12 +94,12 @@ class LeaderWaitTest {
     @Test
     void theTimeoutEndsTheWait() throws NodeStartException {
         partition.leaderId = 0;
-        try (Liveness liveness = MemoryBackend.livenessOfNobody()) {
+        try (Liveness liveness = MemoryBackend.livenessWithoutPeers()) {
             CompletableFuture<?> led = MemoryBackend.of(node, liveness)
                     .leaders()
                     .awaitPreferredLeaders(topic.id(), 0, Duration.ofMillis(1));
 
-            node.timePasses();
+            node.runTimers();
 
             assertThat(led).isCompleted();
         }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /** Kafka's own consumer on a node that leads as many partitions as a node may. */
 class ManyPartitionsTest {
     private static final int PARTITIONS = 1_000;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final MemoryNode node = new MemoryNode();
     private final RegisteredTopic topic = node.topic("t", PARTITIONS);
@@ -33,8 +33,8 @@ class ManyPartitionsTest {
     void aConsumerReadsEachRecordOnceAndNamesItsPartitionsOnce() throws Exception {
         Map<Integer, Integer> written = new HashMap<>();
         CompletableFuture<NodeAddress> address = new CompletableFuture<>();
-        try (Liveness liveness = MemoryBackend.livenessOfNobody();
-                KafkaFront front = KafkaFront.start(
+        try (Liveness liveness = MemoryBackend.livenessWithoutPeers();
+                KafkaListener listener = KafkaListener.start(
                         new NodeAddress("127.0.0.1", 0),
                         InstantSource.system(),
                         10_000,
@@ -43,7 +43,7 @@ class ManyPartitionsTest {
                                 liveness,
                                 address::join,
                                 new Api(Authorizer.ALLOW_ALL, node.gate, NodeMeter.NONE)));
-                KafkaConsumer<byte[], byte[]> consumer = consumer(address, front)) {
+                KafkaConsumer<byte[], byte[]> consumer = consumer(address, listener)) {
             List<TopicPartition> all = IntStream.range(0, PARTITIONS)
                     .mapToObj(partition -> new TopicPartition("t", partition))
                     .toList();
@@ -73,19 +73,20 @@ class ManyPartitionsTest {
     /** @return how many of each partition */
     private static Map<Integer, Integer> read(KafkaConsumer<byte[], byte[]> consumer, int count) {
         Map<Integer, Integer> read = new HashMap<>();
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (read.values().stream().mapToInt(Integer::intValue).sum() < count && System.nanoTime() < deadline) {
             consumer.poll(Duration.ofMillis(100)).forEach(record -> read.merge(record.partition(), 1, Integer::sum));
         }
         return read;
     }
 
-    private static KafkaConsumer<byte[], byte[]> consumer(CompletableFuture<NodeAddress> address, KafkaFront front) {
-        address.complete(front.address());
+    private static KafkaConsumer<byte[], byte[]> consumer(
+            CompletableFuture<NodeAddress> address, KafkaListener listener) {
+        address.complete(listener.address());
         return new KafkaConsumer<>(
                 Map.of(
                         "bootstrap.servers",
-                        front.address().toString(),
+                        listener.address().toString(),
                         // In this node no time passes.
                         "fetch.max.wait.ms",
                         0),

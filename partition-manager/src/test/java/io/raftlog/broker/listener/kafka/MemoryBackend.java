@@ -26,7 +26,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** What Kafka clients of a {@link MemoryNode} are answered from. */
+/** Creates the {@link KafkaBackend} of a {@link MemoryNode}. */
 final class MemoryBackend {
     private MemoryBackend() {}
 
@@ -63,7 +63,7 @@ final class MemoryBackend {
                 Runnable::run);
     }
 
-    /** Hears another node, which answers nothing. */
+    /** Has a heartbeat of another node, which responds to no request. */
     static Liveness livenessOf(int other) {
         return livenessOf(other, new NoLinks());
     }
@@ -83,8 +83,7 @@ final class MemoryBackend {
         return liveness;
     }
 
-    /** Hears no other node. */
-    static Liveness livenessOfNobody() {
+    static Liveness livenessWithoutPeers() {
         return liveness(new NoLinks());
     }
 
@@ -115,7 +114,7 @@ final class MemoryBackend {
         public void watch(Map<Integer, NodeAddress> nodes, Listener listener) {}
 
         @Override
-        public CompletableFuture<PreVoteResponse> requestPreVotes(int node, PreVoteRequest request, Duration within) {
+        public CompletableFuture<PreVoteResponse> requestPreVotes(int node, PreVoteRequest request, Duration timeout) {
             return new CompletableFuture<>();
         }
 

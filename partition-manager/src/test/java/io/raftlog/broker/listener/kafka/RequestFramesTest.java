@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class RequestFramesTest {
     private static final int MAX_BYTES = 32 << 20;
 
-    /** Many clients, each with requests larger than the memory for all, and answers that take their time. */
+    /** Many clients send requests that exceed the total capacity, and responses are slow. */
     @Test
     void everyRequestArrivesWholeAndNeverMoreThanOneIsBeyondTheCapacity() {
         int capacity = 40_000;
@@ -31,14 +31,14 @@ class RequestFramesTest {
             Queue<Frame> handled = new ArrayDeque<>();
             for (int step = 0; clients.stream().anyMatch(client -> !client.isDone()); step++) {
                 assertThat(step).as("steps with seed " + seed).isLessThan(200_000);
-                clients.get(random.nextInt(clients.size())).goOn(random, handled);
-                assertThat(memory.taken()).isLessThanOrEqualTo(capacity + largest);
+                clients.get(random.nextInt(clients.size())).step(random, handled);
+                assertThat(memory.usedBytes()).isLessThanOrEqualTo(capacity + largest);
                 if (random.nextInt(4) == 0 && !handled.isEmpty()) {
-                    handled.remove().memory().giveBack();
+                    handled.remove().memory().release();
                 }
             }
-            handled.forEach(frame -> frame.memory().giveBack());
-            assertThat(memory.taken()).isZero();
+            handled.forEach(frame -> frame.memory().release());
+            assertThat(memory.usedBytes()).isZero();
         }
     }
 
@@ -66,7 +66,7 @@ class RequestFramesTest {
         }
 
         /** Sends some more if the node reads, and takes what has arrived. */
-        void goOn(Random random, Queue<Frame> handled) {
+        void step(Random random, Queue<Frame> handled) {
             channel.runPendingTasks();
             channel.config()
                     .setAutoRead(!channel.pipeline().get(RequestFrames.class).isWaiting());
@@ -83,7 +83,7 @@ class RequestFramesTest {
     }
 
     @Test
-    void anAnnouncedLengthCostsHardlyAnyMemoryAndNoneOnceTheClientIsGone() {
+    void aLengthPrefixCostsLittleMemoryAndNoneAfterADisconnect() {
         RequestMemory memory = new RequestMemory(1 << 20);
         List<EmbeddedChannel> hostile = new ArrayList<>();
         for (int i = 0; i < 1_000; i++) {
@@ -92,8 +92,8 @@ class RequestFramesTest {
             hostile.add(client);
         }
 
-        assertThat(memory.taken()).isLessThan(200_000);
+        assertThat(memory.usedBytes()).isLessThan(200_000);
         hostile.forEach(EmbeddedChannel::close);
-        assertThat(memory.taken()).isZero();
+        assertThat(memory.usedBytes()).isZero();
     }
 }

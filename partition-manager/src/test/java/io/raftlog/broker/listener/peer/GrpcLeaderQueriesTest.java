@@ -34,17 +34,17 @@ import org.junit.jupiter.api.Test;
 class GrpcLeaderQueriesTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     /** With gRPC's own backoff between attempts these would take several minutes. */
-    private static final int DIALS = 12;
+    private static final int CONNECTION_ATTEMPTS = 12;
 
     private final MemoryNode node = new MemoryNode();
     private final RegisteredTopic orders = node.topic("orders", 1);
 
     @Test
-    void aNodeThatComesBackIsAskedAtOnceHoweverLongItWasAway() throws Exception {
-        AtomicInteger dials = new AtomicInteger();
+    void aRestartedNodeIsQueriedWithoutReconnectBackoff() throws Exception {
+        AtomicInteger attempts = new AtomicInteger();
         ServerSocket away = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         var address = new NodeAddress("127.0.0.1", away.getLocalPort());
-        Thread refusing = new Thread(() -> refuse(away, dials));
+        Thread refusing = new Thread(() -> refuse(away, attempts));
         refusing.start();
         // This node has no replica, so it queries the other nodes.
         node.partitions.clear();
@@ -56,11 +56,11 @@ class GrpcLeaderQueriesTest {
                 node.fetch(1 << 20),
                 realTime())) {
             await().atMost(DEADLINE).until(() -> {
-                assertThat(ask(reads))
+                assertThat(query(reads))
                         .failsWithin(DEADLINE)
                         .withThrowableThat()
                         .withCauseInstanceOf(RequestException.class);
-                return dials.get() >= DIALS;
+                return attempts.get() >= CONNECTION_ATTEMPTS;
             });
             away.close();
             refusing.join();
@@ -70,14 +70,14 @@ class GrpcLeaderQueriesTest {
                     .build()
                     .start();
             try {
-                assertThat(ask(reads)).succeedsWithin(DEADLINE).isEqualTo(new TimedOffset(42, -1));
+                assertThat(query(reads)).succeedsWithin(DEADLINE).isEqualTo(new TimedOffset(42, -1));
             } finally {
                 back.shutdownNow().awaitTermination(DEADLINE.toSeconds(), TimeUnit.SECONDS);
             }
         }
     }
 
-    private CompletableFuture<TimedOffset> ask(GrpcLeaderQueries reads) {
+    private CompletableFuture<TimedOffset> query(GrpcLeaderQueries reads) {
         return reads.offset(orders.partitionId(0), new OffsetPosition.LastStable());
     }
 
@@ -86,11 +86,11 @@ class GrpcLeaderQueriesTest {
     }
 
     /** Until the socket is closed. */
-    private static void refuse(ServerSocket socket, AtomicInteger dials) {
+    private static void refuse(ServerSocket socket, AtomicInteger attempts) {
         try {
             while (true) {
                 socket.accept().close();
-                dials.incrementAndGet();
+                attempts.incrementAndGet();
             }
         } catch (IOException closed) {
             assertThat(socket.isClosed()).isTrue();
@@ -107,11 +107,11 @@ class GrpcLeaderQueriesTest {
 
     private static final class Leader extends BrokerGrpc.BrokerImplBase {
         @Override
-        public void listOffsets(ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> answer) {
-            answer.onNext(ListOffsetsResponse.newBuilder()
+        public void listOffsets(ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> out) {
+            out.onNext(ListOffsetsResponse.newBuilder()
                     .addPartitions(ListedOffset.newBuilder().setOffset(42).setTimestamp(-1))
                     .build());
-            answer.onCompleted();
+            out.onCompleted();
         }
     }
 }

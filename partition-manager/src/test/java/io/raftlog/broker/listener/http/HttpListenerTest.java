@@ -20,83 +20,83 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class HttpFrontTest {
+class HttpListenerTest {
     private static final int TIMEOUT_MS = 30_000;
     private static final String GOOD = "GET /page HTTP/1.1\r\nHost: n\r\nConnection: close\r\n\r\n";
 
     private final HttpClient client = HttpClient.newHttpClient();
-    private HttpFront front;
+    private HttpListener listener;
 
     @BeforeEach
     void start() throws IOException {
-        front = HttpFront.start(new NodeAddress("127.0.0.1", 0));
-        front.serve("/page", () -> CompletableFuture.completedFuture(HttpAnswer.text(200, "hello")));
+        listener = HttpListener.start(new NodeAddress("127.0.0.1", 0));
+        listener.serve("/page", () -> CompletableFuture.completedFuture(HttpPage.text(200, "hello")));
     }
 
     @AfterEach
     void stop() {
-        front.close();
+        listener.close();
     }
 
     @Test
-    void aPageIsAnswered() throws Exception {
-        HttpResponse<String> answer = ask("GET", "/page?any=thing");
+    void aPageIsServed() throws Exception {
+        HttpResponse<String> response = call("GET", "/page?any=thing");
 
-        assertThat(answer.statusCode()).isEqualTo(200);
-        assertThat(answer.body()).isEqualTo("hello\n");
+        assertThat(response.statusCode()).isEqualTo(200);
+        assertThat(response.body()).isEqualTo("hello\n");
     }
 
     @Test
-    void aPathWithoutPageIsToldWhichThereAre() throws Exception {
-        HttpResponse<String> answer = ask("GET", "/page/below");
+    void anUnknownPathGetsTheListOfPages() throws Exception {
+        HttpResponse<String> response = call("GET", "/page/below");
 
-        assertThat(answer.statusCode()).isEqualTo(404);
-        assertThat(answer.body()).contains("/page");
+        assertThat(response.statusCode()).isEqualTo(404);
+        assertThat(response.body()).contains("/page");
     }
 
     @Test
-    void nothingCanBeSentHere() throws Exception {
-        HttpResponse<String> answer = ask("POST", "/page");
+    void postIsNotAllowed() throws Exception {
+        HttpResponse<String> response = call("POST", "/page");
 
-        assertThat(answer.statusCode()).isEqualTo(405);
-        assertThat(answer.headers().firstValue("Allow")).contains("GET, HEAD");
+        assertThat(response.statusCode()).isEqualTo(405);
+        assertThat(response.headers().firstValue("Allow")).contains("GET, HEAD");
     }
 
     @Test
     void aHeadRequestGetsNoBody() throws Exception {
-        HttpResponse<String> answer = ask("HEAD", "/page");
+        HttpResponse<String> response = call("HEAD", "/page");
 
-        assertThat(answer.statusCode()).isEqualTo(200);
-        assertThat(answer.body()).isEmpty();
+        assertThat(response.statusCode()).isEqualTo(200);
+        assertThat(response.body()).isEmpty();
     }
 
     @Test
-    void aPageThatFailsIsAnsweredToo() throws Exception {
-        front.serve("/broken", () -> {
+    void aFailingPageGetsStatus500() throws Exception {
+        listener.serve("/broken", () -> {
             throw new IllegalStateException("broken");
         });
 
-        assertThat(ask("GET", "/broken").statusCode()).isEqualTo(500);
+        assertThat(call("GET", "/broken").statusCode()).isEqualTo(500);
     }
 
     @Test
     void manyPagesThatWaitDelayNoOther() throws Exception {
-        CompletableFuture<HttpAnswer> never = new CompletableFuture<>();
-        front.serve("/waits", () -> never);
+        CompletableFuture<HttpPage> never = new CompletableFuture<>();
+        listener.serve("/waits", () -> never);
         List<CompletableFuture<HttpResponse<String>>> waiting = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
             waiting.add(client.sendAsync(request("GET", "/waits"), HttpResponse.BodyHandlers.ofString()));
         }
 
-        assertThat(ask("GET", "/page").statusCode()).isEqualTo(200);
+        assertThat(call("GET", "/page").statusCode()).isEqualTo(200);
 
-        never.complete(HttpAnswer.text(503, "late"));
+        never.complete(HttpPage.text(503, "late"));
         assertThat(waiting)
-                .allSatisfy(answer -> assertThat(answer.join().statusCode()).isEqualTo(503));
+                .allSatisfy(response -> assertThat(response.join().statusCode()).isEqualTo(503));
     }
 
     @Test
-    void whatIsNoRequestIsRefused() throws Exception {
+    void malformedAndOversizedRequestsAreRefused() throws Exception {
         assertThat(send("\0\1\2\3 nonsense\r\n\r\n")).startsWith("HTTP/1.1 400");
         assertThat(send("GET /page HTTP/1.1\r\nLong: " + "x".repeat(100_000) + "\r\n\r\n"))
                 .doesNotContain("hello");
@@ -106,11 +106,11 @@ class HttpFrontTest {
     }
 
     @Test
-    void whoOpensConnectionsWithoutEndGetsNoMore() throws Exception {
+    void connectionsAreLimited() throws Exception {
         List<Socket> open = new ArrayList<>();
         try {
             for (int i = 0; i < 300; i++) {
-                open.add(new Socket("127.0.0.1", front.address().port()));
+                open.add(new Socket("127.0.0.1", listener.address().port()));
             }
             Socket last = open.get(open.size() - 1);
             last.setSoTimeout(TIMEOUT_MS);
@@ -124,24 +124,24 @@ class HttpFrontTest {
     }
 
     @Test
-    @Slow("waits until the front has waited long enough")
-    void whoNeverEndsARequestIsCutOff() throws Exception {
+    @Slow("waits for the request timeout of the listener")
+    void anIncompleteRequestTimesOut() throws Exception {
         assertThat(send("GET /page HTTP/1.1\r\nHost:")).isEmpty();
     }
 
-    private HttpResponse<String> ask(String method, String path) throws Exception {
+    private HttpResponse<String> call(String method, String path) throws Exception {
         return client.send(request(method, path), HttpResponse.BodyHandlers.ofString());
     }
 
     private HttpRequest request(String method, String path) {
-        return HttpRequest.newBuilder(URI.create("http://" + front.address() + path))
+        return HttpRequest.newBuilder(URI.create("http://" + listener.address() + path))
                 .method(method, HttpRequest.BodyPublishers.noBody())
                 .build();
     }
 
-    /** Everything that comes back until the front closes the connection. */
+    /** Everything that comes back until the listener closes the connection. */
     private String send(String raw) throws IOException {
-        try (Socket socket = new Socket("127.0.0.1", front.address().port())) {
+        try (Socket socket = new Socket("127.0.0.1", listener.address().port())) {
             socket.setSoTimeout(TIMEOUT_MS);
             try {
                 socket.getOutputStream().write(raw.getBytes(US_ASCII));

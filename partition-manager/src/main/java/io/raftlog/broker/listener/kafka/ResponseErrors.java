@@ -1,5 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.api.Api;
 import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.List;
@@ -9,10 +10,10 @@ import org.apache.kafka.common.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the first error in an answer. Kafka's messages have theirs at different depths and nothing in common but the name
- * of the field.
+ * Finds the first error in a response, for the request metrics. Kafka's messages have errors at different depths and
+ * share only the field name, so this uses reflection.
  */
-final class AnswerError {
+final class ResponseErrors {
     /** The getters of a message's own error, and of its parts. */
     private static final ClassValue<List<Method>> GETTERS = new ClassValue<>() {
         @Override
@@ -25,12 +26,12 @@ final class AnswerError {
         }
     };
 
-    private AnswerError() {}
+    private ResponseErrors() {}
 
-    /** {@code ok} if there is none. */
-    static String nameIn(@Nullable Message answer) {
-        Errors error = answer == null ? Errors.NONE : in(answer);
-        return error == Errors.NONE ? "ok" : error.name();
+    /** The name of the first error, or {@link Api#OK}. */
+    static String nameIn(@Nullable Message response) {
+        Errors error = response == null ? Errors.NONE : in(response);
+        return error == Errors.NONE ? Api.OK : error.name();
     }
 
     private static Errors in(Message message) {

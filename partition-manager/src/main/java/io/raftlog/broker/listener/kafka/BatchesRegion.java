@@ -7,15 +7,15 @@ import java.io.IOException;
 import java.nio.channels.WritableByteChannel;
 
 /**
- * Record batches on their way from a file to a socket. The reply that they belong to keeps the file open.
+ * Record batches that are transferred from a file to a socket without a copy. Their reply keeps the file open.
  *
  * <p>Confined to the connection's event loop.
  */
-final class FileBytes extends AbstractReferenceCounted implements FileRegion {
+final class BatchesRegion extends AbstractReferenceCounted implements FileRegion {
     private final StoredBatches batches;
     private long transferred;
 
-    FileBytes(StoredBatches batches) {
+    BatchesRegion(StoredBatches batches) {
         this.batches = batches;
     }
 
@@ -42,31 +42,31 @@ final class FileBytes extends AbstractReferenceCounted implements FileRegion {
         return batches.sizeInBytes();
     }
 
-    /** Where in the file they begin, which is not known here. */
+    /** The position in the file is hidden in {@link StoredBatches}. */
     @Override
     public long position() {
         return 0;
     }
 
     @Override
-    public FileBytes retain() {
+    public BatchesRegion retain() {
         super.retain();
         return this;
     }
 
     @Override
-    public FileBytes retain(int increment) {
+    public BatchesRegion retain(int increment) {
         super.retain(increment);
         return this;
     }
 
     @Override
-    public FileBytes touch() {
+    public BatchesRegion touch() {
         return this;
     }
 
     @Override
-    public FileBytes touch(Object hint) {
+    public BatchesRegion touch(Object hint) {
         return this;
     }
 

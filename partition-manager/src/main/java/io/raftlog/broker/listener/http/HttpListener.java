@@ -20,19 +20,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A port that answers {@code GET} with short documents. Callers are not authenticated, and can change nothing.
+ * Serves short documents to {@code GET} requests. Callers are not authenticated, and cannot change anything.
  *
- * <p>It has threads of its own: a node that is busy or stuck still says so.
+ * <p>It has its own threads, so that a busy or stuck node can still report its state.
  *
  * <p>Thread-safe.
  */
-public final class HttpFront implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(HttpFront.class);
+public final class HttpListener implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(HttpListener.class);
     private static final int THREADS = 8;
     private static final int BACKLOG = 64;
 
-    // The JDK's server takes its limits from system properties alone, when the first one is made. What a user has set
-    // holds.
+    // The JDK's server reads its limits only from system properties, when the first server is created. Values that the
+    // user has set take precedence.
     static {
         limit("jdk.httpserver.maxConnections", 200);
         limit("sun.net.httpserver.maxIdleConnections", 50);
@@ -46,30 +46,30 @@ public final class HttpFront implements AutoCloseable {
     private final HttpServer server;
     private final NodeAddress listen;
     private final ExecutorService executor;
-    private final Map<String, Supplier<CompletableFuture<HttpAnswer>>> pages = new ConcurrentHashMap<>();
+    private final Map<String, Supplier<CompletableFuture<HttpPage>>> pages = new ConcurrentHashMap<>();
 
-    private HttpFront(HttpServer server, NodeAddress listen) {
+    private HttpListener(HttpServer server, NodeAddress listen) {
         this.server = server;
         this.listen = listen;
         this.executor = Executors.newFixedThreadPool(THREADS, DaemonThreads.numbered("raftlog-http"));
     }
 
     /** @throws IOException if the address cannot be bound */
-    public static HttpFront start(NodeAddress listen) throws IOException {
-        HttpFront front =
-                new HttpFront(HttpServer.create(new InetSocketAddress(listen.host(), listen.port()), BACKLOG), listen);
-        front.server.setExecutor(front.executor);
-        front.server.createContext("/", front::handle);
-        front.server.start();
-        return front;
+    public static HttpListener start(NodeAddress listen) throws IOException {
+        HttpListener listener = new HttpListener(
+                HttpServer.create(new InetSocketAddress(listen.host(), listen.port()), BACKLOG), listen);
+        listener.server.setExecutor(listener.executor);
+        listener.server.createContext("/", listener::handle);
+        listener.server.start();
+        return listener;
     }
 
     /**
-     * Answers a path from now on.
+     * Serves a path from now on, replacing an earlier page.
      *
-     * @param page makes the answer, on one of the front's threads; its future may complete on any
+     * @param page called on a thread of this listener; its future may complete on any thread
      */
-    public void serve(String path, Supplier<CompletableFuture<HttpAnswer>> page) {
+    public void serve(String path, Supplier<CompletableFuture<HttpPage>> page) {
         pages.put(path, page);
     }
 
@@ -86,29 +86,29 @@ public final class HttpFront implements AutoCloseable {
 
     private void handle(HttpExchange exchange) {
         String path = exchange.getRequestURI().getPath();
-        answer(exchange)
+        respond(exchange)
                 .whenCompleteAsync(
-                        (answer, failure) -> {
+                        (response, failure) -> {
                             if (failure != null) {
                                 LOG.error("cannot answer {}", path, failure);
                             }
                             send(
                                     exchange,
-                                    answer != null ? answer : HttpAnswer.text(500, "failed: see the node's log"));
+                                    response != null ? response : HttpPage.text(500, "failed: see the node's log"));
                         },
-                        executor); // A slow caller must hold up no other thread.
+                        executor); // A slow caller must not block the thread that made the page.
     }
 
-    private CompletableFuture<HttpAnswer> answer(HttpExchange exchange) {
+    private CompletableFuture<HttpPage> respond(HttpExchange exchange) {
         if (!Set.of("GET", "HEAD").contains(exchange.getRequestMethod())) {
             exchange.getResponseHeaders().set("Allow", "GET, HEAD");
-            return CompletableFuture.completedFuture(HttpAnswer.text(405, "only GET is answered here"));
+            return CompletableFuture.completedFuture(HttpPage.text(405, "only GET is answered here"));
         }
-        Supplier<CompletableFuture<HttpAnswer>> page =
+        Supplier<CompletableFuture<HttpPage>> page =
                 pages.get(exchange.getRequestURI().getPath());
         if (page == null) {
             return CompletableFuture.completedFuture(
-                    HttpAnswer.text(404, "nothing here; there is " + String.join(" ", new TreeSet<>(pages.keySet()))));
+                    HttpPage.text(404, "nothing here; there is " + String.join(" ", new TreeSet<>(pages.keySet()))));
         }
         try {
             return page.get();
@@ -117,19 +117,19 @@ public final class HttpFront implements AutoCloseable {
         }
     }
 
-    private static void send(HttpExchange exchange, HttpAnswer answer) {
-        byte[] body = answer.body().getBytes(StandardCharsets.UTF_8);
-        boolean asked = !exchange.getRequestMethod().equals("HEAD");
-        exchange.getResponseHeaders().set("Content-Type", answer.type());
+    private static void send(HttpExchange exchange, HttpPage response) {
+        byte[] body = response.body().getBytes(StandardCharsets.UTF_8);
+        boolean hasBody = !exchange.getRequestMethod().equals("HEAD");
+        exchange.getResponseHeaders().set("Content-Type", response.contentType());
         try (exchange) {
-            exchange.sendResponseHeaders(answer.status(), asked ? body.length : -1);
-            if (asked) {
+            exchange.sendResponseHeaders(response.status(), hasBody ? body.length : -1);
+            if (hasBody) {
                 try (OutputStream out = exchange.getResponseBody()) {
                     out.write(body);
                 }
             }
         } catch (IOException e) {
-            LOG.debug("{} has gone before its answer", exchange.getRemoteAddress(), e);
+            LOG.debug("{} disconnected before the response", exchange.getRemoteAddress(), e);
         }
     }
 

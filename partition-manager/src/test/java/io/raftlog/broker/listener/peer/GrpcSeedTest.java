@@ -1,4 +1,4 @@
-package io.raftlog.broker.listener.grpc;
+package io.raftlog.broker.listener.peer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -7,8 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
-import io.raftlog.broker.listener.peer.GrpcSeedSource;
-import io.raftlog.broker.listener.peer.SeedService;
 import io.raftlog.log.BatchSpan;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.PartitionLog;
@@ -51,7 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Transfers of replica files over real connections. */
 class GrpcSeedTest {
-    private static final SeedSpace ROOM = () -> Long.MAX_VALUE;
+    private static final SeedSpace UNLIMITED_SPACE = () -> Long.MAX_VALUE;
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final UUID GROUP = new UUID(4, 2);
     private static final EntryPosition POSITION = new EntryPosition(3, 99);
@@ -114,10 +112,10 @@ class GrpcSeedTest {
     }
 
     @Test
-    void aReplicaIsFilledToTheByte() throws Exception {
+    void aReplicaIsCopiedByteForByte() throws Exception {
         Path replica = Files.createDirectory(folder.resolve("replica"));
-        try (var seeding =
-                new ReplicaSeeding(GROUP, replica, source, ROOM, executor, (directory, manifest, wanted) -> {})) {
+        try (var seeding = new ReplicaSeeding(
+                GROUP, replica, source, UNLIMITED_SPACE, executor, (directory, manifest, wanted) -> {})) {
             await().atMost(DEADLINE)
                     .until(() -> seeding.ready(List.of(1), POSITION.index()).equals(Optional.of(POSITION)));
             seeding.install();
@@ -131,11 +129,11 @@ class GrpcSeedTest {
     }
 
     @Test
-    void aServerThatGoesAndComesBackIsGoneOnWith() throws Exception {
+    void anInterruptedTransferResumes() throws Exception {
         Path replica = Files.createDirectory(folder.resolve("replica"));
         SeedSource flaky = (nodeId, groupId, index) -> new BreakingSession(source.open(nodeId, groupId, index), 7);
-        try (var seeding =
-                new ReplicaSeeding(GROUP, replica, flaky, ROOM, executor, (directory, manifest, wanted) -> {})) {
+        try (var seeding = new ReplicaSeeding(
+                GROUP, replica, flaky, UNLIMITED_SPACE, executor, (directory, manifest, wanted) -> {})) {
             await().atMost(DEADLINE).until(() -> seeding.ready(List.of(1), 1).isPresent());
             seeding.install();
         }
@@ -182,7 +180,7 @@ class GrpcSeedTest {
     }
 
     @Test
-    void whatTheSourceDeletesMeanwhileIsStillSent() throws Exception {
+    void filesThatAreDeletedDuringATransferAreStillSent() throws Exception {
         Map<String, byte[]> before = files(folder.resolve("source"));
         try (SeedSource.Session session = source.open(1, GROUP, 1)) {
             log.deleteBefore(log.endOffset());
@@ -203,7 +201,7 @@ class GrpcSeedTest {
     }
 
     @Test
-    void whatIsNotToBeHadIsRefusedAndNothingIsKeptOpen() throws Exception {
+    void anUnavailableSeedIsRefusedAndReleasesItsStream() throws Exception {
         assertThatThrownBy(() -> source.open(1, new UUID(1, 1), 1))
                 .isInstanceOf(SeedUnavailableException.class)
                 .hasMessageContaining("no such seed");
@@ -216,12 +214,11 @@ class GrpcSeedTest {
             assertThatThrownBy(session::next).hasMessageContaining("not part of the seed");
         }
 
-        // Each of these took one of the limited places.
-        allPlacesAreFree();
+        assertAllStreamsAreFree();
     }
 
     @Test
-    void onlySoManyAreSentAtATime() throws Exception {
+    void concurrentTransfersAreLimited() throws Exception {
         List<SeedSource.Session> sessions = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             sessions.add(source.open(1, GROUP, 1));
@@ -232,10 +229,10 @@ class GrpcSeedTest {
         for (SeedSource.Session session : sessions) {
             session.close();
         }
-        allPlacesAreFree();
+        assertAllStreamsAreFree();
     }
 
-    private void allPlacesAreFree() throws IOException {
+    private void assertAllStreamsAreFree() throws IOException {
         List<SeedSource.Session> sessions = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             sessions.add(await().atMost(DEADLINE)

@@ -36,8 +36,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The real front on a real port, with handlers in memory: one partition, led by this node. */
-final class MemoryFront implements AutoCloseable {
+/** The real gRPC listener on a real port, with handlers in memory. This node leads the one partition. */
+final class MemoryGrpcServer implements AutoCloseable {
     static final Duration DEADLINE = Duration.ofSeconds(30);
 
     final MemoryNode node = new MemoryNode();
@@ -66,25 +66,25 @@ final class MemoryFront implements AutoCloseable {
     private final HostedGroups groups = HostedGroups.create(
             MemoryNode.GROUP_SETTINGS, new LatestMetadata(), InstantSource.system(), node, Runnable::run);
 
-    private final GrpcFront front;
+    private final GrpcListener listener;
     final ManagedChannel channel;
 
     /** @param maxBytesPerStream received from one producer's stream and not yet answered */
-    MemoryFront(int maxBytesPerStream) throws IOException {
+    MemoryGrpcServer(int maxBytesPerStream) throws IOException {
         this(maxBytesPerStream, Authorizer.ALLOW_ALL, NodeMeter.NONE);
     }
 
-    MemoryFront(int maxBytesPerStream, Authorizer authorizer, NodeMeter meter) throws IOException {
+    MemoryGrpcServer(int maxBytesPerStream, Authorizer authorizer, NodeMeter meter) throws IOException {
         var services =
                 new ClientServices(new Api(authorizer, node.gate, meter), node.handlers(groups), maxBytesPerStream);
-        front = GrpcFront.start(new NodeAddress("127.0.0.1", 0), "c", services, peers, noSeeds(), executor);
+        listener = GrpcListener.start(new NodeAddress("127.0.0.1", 0), "c", services, peers, noSeeds(), executor);
         channel = NettyChannelBuilder.forAddress("127.0.0.1", port())
                 .usePlaintext()
                 .build();
     }
 
     int port() {
-        return front.address().port();
+        return listener.address().port();
     }
 
     BrokerGrpc.BrokerBlockingStub broker() {
@@ -94,7 +94,7 @@ final class MemoryFront implements AutoCloseable {
     @Override
     public void close() {
         channel.shutdownNow();
-        front.close();
+        listener.close();
         groups.close();
         peers.close();
         executor.shutdownNow();

@@ -17,39 +17,40 @@ import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The port on which Kafka clients are served.
+ * The listener for Kafka's clients.
  *
  * <p>Thread-safe.
  */
-public final class KafkaFront implements AutoCloseable {
+public final class KafkaListener implements AutoCloseable {
     private static final int BACKLOG = 1_024;
-    /** Several times what an idle connection takes. */
+    /** Several times the heap that an idle connection takes. */
     private static final long HEAP_PER_CONNECTION = 16 << 10;
 
     private final Channel server;
     private final NodeAddress listen;
     private final EventLoopGroup network;
 
-    private KafkaFront(Channel server, NodeAddress listen, EventLoopGroup network) {
+    private KafkaListener(Channel server, NodeAddress listen, EventLoopGroup network) {
         this.server = server;
         this.listen = listen;
         this.network = network;
     }
 
     /**
-     * Begins to serve.
+     * Starts the listener.
+     *
      * @param clock the cluster time
      * @param maxOpenFiles the limit of this process
      * @throws IOException if the address cannot be bound
      */
-    public static KafkaFront start(NodeAddress listen, InstantSource clock, long maxOpenFiles, KafkaBackend backend)
+    public static KafkaListener start(NodeAddress listen, InstantSource clock, long maxOpenFiles, KafkaBackend backend)
             throws IOException {
         KafkaApis apis = apis(backend, clock);
         KafkaConnections limits = backend.config().kafka().orElseThrow().connections();
         int maxConnections = limits.max() > 0
                 ? limits.max()
                 : defaultMaxConnections(maxOpenFiles, Runtime.getRuntime().maxMemory());
-        ClientFaults faults = new ClientFaults();
+        ClientErrorLog faults = new ClientErrorLog();
         RequestMemory memory = new RequestMemory(backend.config().limits().inFlightBytes());
         EventLoopGroup network = new MultiThreadIoEventLoopGroup(
                 new DefaultThreadFactory("raftlog-kafka", true), NioIoHandler.newFactory());
@@ -74,7 +75,7 @@ public final class KafkaFront implements AutoCloseable {
                     .bind(new InetSocketAddress(listen.host(), listen.port()))
                     .syncUninterruptibly()
                     .channel();
-            return new KafkaFront(server, listen, network);
+            return new KafkaListener(server, listen, network);
         } catch (Throwable e) { // Netty throws the IOException without declaring it.
             network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
             throw e instanceof IOException io ? io : new IOException("cannot serve Kafka clients", e);
@@ -105,12 +106,12 @@ public final class KafkaFront implements AutoCloseable {
         return apis;
     }
 
-    /** The other half of the files is for replicas and the other ports. */
+    /** Leaves half of the file descriptors for replicas and the other listeners. */
     static int defaultMaxConnections(long maxOpenFiles, long maxHeapBytes) {
         return (int) Math.min(Integer.MAX_VALUE, Math.min(maxOpenFiles / 2, maxHeapBytes / HEAP_PER_CONNECTION));
     }
 
-    /** With the port that was bound if any was asked for. */
+    /** The address it listens on, with the bound port if port 0 was requested. */
     public NodeAddress address() {
         return new NodeAddress(listen.host(), ((InetSocketAddress) server.localAddress()).getPort());
     }

@@ -7,21 +7,18 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.raftlog.protocol.v1.CallHeaders;
 
-/**
- * Refuses calls that are meant for another cluster: this node may have the address that a node of that cluster had
- * before.
- */
-record OwnClusterOnly(String clusterId) implements ServerInterceptor {
+/** Refuses calls for another cluster. This node may have taken over the address of a node of that cluster. */
+record ClusterIdInterceptor(String clusterId) implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        String meant = headers.get(CallHeaders.CLUSTER_ID);
-        if (meant == null || meant.equals(clusterId)) {
+        String expected = headers.get(CallHeaders.CLUSTER_ID);
+        if (expected == null || expected.equals(clusterId)) {
             return next.startCall(call, headers);
         }
         call.close(
                 Status.FAILED_PRECONDITION.withDescription(
-                        "it belongs to cluster \"" + clusterId + "\", not to \"" + meant + "\""),
+                        "it belongs to cluster \"" + clusterId + "\", not to \"" + expected + "\""),
                 new Metadata());
         return new ServerCall.Listener<>() {};
     }

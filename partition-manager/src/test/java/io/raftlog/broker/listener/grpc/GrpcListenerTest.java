@@ -35,70 +35,70 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** How the real front converts requests and responses, with handlers in memory. */
-class GrpcFrontTest {
-    private MemoryFront front;
+/** The real gRPC listener, with handlers in memory. */
+class GrpcListenerTest {
+    private MemoryGrpcServer server;
 
     @BeforeEach
     void start() throws Exception {
-        front = new MemoryFront(1 << 20);
+        server = new MemoryGrpcServer(1 << 20);
     }
 
     @AfterEach
     void stop() {
-        front.close();
+        server.close();
     }
 
     @Test
-    void whatIsProducedIsFetchedByteForByte() throws Exception {
+    void aProducedBatchIsFetchedByteForByte() throws Exception {
         ByteBuffer batch = MemoryNode.batch(1_000);
-        ProducerCall producer = new ProducerCall(front.channel);
-        producer.send(7, front.id, batch);
+        ProducerCall producer = new ProducerCall(server.channel);
+        producer.send(7, server.id, batch);
 
-        ProduceResponse produced = producer.answer();
-        FetchResponse fetched = front.broker().fetch(fetch(front.id, 0, 0));
+        ProduceResponse produced = producer.nextResponse();
+        FetchResponse fetched = server.broker().fetch(fetch(server.id, 0, 0));
 
         assertThat(produced.getCorrelationId()).isEqualTo(7);
         assertThat(produced.hasError()).isFalse();
         ByteBuffer found = fetched.getPartitions(0).getBatches().asReadOnlyByteBuffer();
-        // In front of that are its offset and the leader's epoch.
+        // The prefix differs: it has the assigned offset and the leader epoch.
         assertThat(found.position(RecordBatch.PREFIX_BYTES)).isEqualTo(batch.position(RecordBatch.PREFIX_BYTES));
         assertThat(fetched.getPartitions(0).getHighWatermark()).isEqualTo(1);
-        await().atMost(MemoryFront.DEADLINE).until(() -> front.node.fetchMemory.taken() == 0);
+        await().atMost(MemoryGrpcServer.DEADLINE).until(() -> server.node.fetchMemory.usedBytes() == 0);
     }
 
     @Test
-    void aCallThatIsMeantForAnotherClusterDoesNothing() {
+    void aCallForAnotherClusterIsRefused() {
         CreateTopicRequest request =
                 CreateTopicRequest.newBuilder().setName("made").build();
 
-        assertThatThrownBy(() -> meantFor("other").createTopic(request)).hasMessageContaining("FAILED_PRECONDITION");
+        assertThatThrownBy(() -> stubFor("other").createTopic(request)).hasMessageContaining("FAILED_PRECONDITION");
 
-        assertThat(front.node.metadata.image().topic("made")).isEmpty();
-        assertThat(meantFor("c").createTopic(request).hasError()).isFalse();
+        assertThat(server.node.metadata.image().topic("made")).isEmpty();
+        assertThat(stubFor("c").createTopic(request).hasError()).isFalse();
     }
 
-    private ClusterGrpc.ClusterBlockingStub meantFor(String clusterId) {
+    private ClusterGrpc.ClusterBlockingStub stubFor(String clusterId) {
         Metadata headers = new Metadata();
         headers.put(CallHeaders.CLUSTER_ID, clusterId);
-        return ClusterGrpc.newBlockingStub(front.channel)
+        return ClusterGrpc.newBlockingStub(server.channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
     @Test
-    void aFetchWhoseCallerLeavesStopsWaiting() {
+    void aCancelledFetchStopsWaiting() {
         Context.CancellableContext caller = Context.current().withCancellation();
-        caller.run(() -> BrokerGrpc.newStub(front.channel).fetch(fetch(front.id, 0, 30_000), new Ignore<>()));
-        await().atMost(MemoryFront.DEADLINE).until(() -> front.partition.waiting() == 1);
+        caller.run(() -> BrokerGrpc.newStub(server.channel).fetch(fetch(server.id, 0, 30_000), new Ignore<>()));
+        await().atMost(MemoryGrpcServer.DEADLINE).until(() -> server.partition.waiting() == 1);
 
         caller.cancel(null);
 
-        await().atMost(MemoryFront.DEADLINE).until(() -> front.partition.waiting() == 0);
+        await().atMost(MemoryGrpcServer.DEADLINE).until(() -> server.partition.waiting() == 0);
     }
 
     @Test
-    void everyAnswerOfTheClusterServiceIsTranslated() {
-        ClusterGrpc.ClusterBlockingStub cluster = ClusterGrpc.newBlockingStub(front.channel);
+    void theClusterServiceReturnsTopicsErrorsAndStatus() {
+        ClusterGrpc.ClusterBlockingStub cluster = ClusterGrpc.newBlockingStub(server.channel);
 
         CreateTopicResponse created = cluster.createTopic(CreateTopicRequest.newBuilder()
                 .setName("made")
@@ -123,34 +123,34 @@ class GrpcFrontTest {
         assertThat(status.getReady()).isTrue();
         assertThat(status.getNotices(0).getCode()).isEqualTo(ErrorCode.STORAGE_FULL.id());
         assertThat(status.getNotices(0).getHint()).isEqualTo("free space");
-        assertThat(status.getQuarantined(0).getPartition()).isEqualTo(front.id);
+        assertThat(status.getQuarantined(0).getPartition()).isEqualTo(server.id);
         assertThat(status.getQuarantined(0).getReason()).isEqualTo("its log is short");
-        assertThat(status.getReplicas(0).getPartition()).isEqualTo(front.id);
+        assertThat(status.getReplicas(0).getPartition()).isEqualTo(server.id);
         assertThat(status.getReplicas(0).getWritable()).isTrue();
     }
 
     @Test
     void offsetsAndProducerIdsAreTranslated() {
-        front.partition.append(MemoryNode.batch(10));
+        server.partition.append(MemoryNode.batch(10));
 
-        var listed = front.broker()
+        var listed = server.broker()
                 .listOffsets(ListOffsetsRequest.newBuilder()
                         .addPartitions(ListOffsetsPartition.newBuilder()
-                                .setPartition(front.id)
+                                .setPartition(server.id)
                                 .setLatest(true))
                         .addPartitions(ListOffsetsPartition.newBuilder()
-                                .setPartition(front.id)
+                                .setPartition(server.id)
                                 .setTimestamp(0))
                         .build());
-        var nothingAsked = front.broker()
+        var withoutPosition = server.broker()
                 .listOffsets(ListOffsetsRequest.newBuilder()
-                        .addPartitions(ListOffsetsPartition.newBuilder().setPartition(front.id))
+                        .addPartitions(ListOffsetsPartition.newBuilder().setPartition(server.id))
                         .build());
-        var producer = front.broker().initProducer(InitProducerRequest.getDefaultInstance());
+        var producer = server.broker().initProducer(InitProducerRequest.getDefaultInstance());
 
         assertThat(listed.getPartitions(0).getOffset()).isEqualTo(1);
         assertThat(listed.getPartitions(1).getTimestamp()).isEqualTo(1_000);
-        assertThat(nothingAsked.getPartitions(0).getError().getCode()).isEqualTo(ErrorCode.INVALID_REQUEST.id());
+        assertThat(withoutPosition.getPartitions(0).getError().getCode()).isEqualTo(ErrorCode.INVALID_REQUEST.id());
         assertThat(producer.getProducerId()).isPositive();
     }
 
@@ -158,7 +158,7 @@ class GrpcFrontTest {
     void garbageOnThePortDoesNotAffectOtherClients() throws Exception {
         byte[] garbage = new byte[100_000];
         new Random(42).nextBytes(garbage);
-        try (Socket socket = new Socket("127.0.0.1", front.port())) {
+        try (Socket socket = new Socket("127.0.0.1", server.port())) {
             OutputStream out = socket.getOutputStream();
             out.write(garbage);
             out.flush();
@@ -166,7 +166,7 @@ class GrpcFrontTest {
             assertThat(refused).isNotNull(); // The connection may break while writing.
         }
 
-        assertThat(front.broker()
+        assertThat(server.broker()
                         .initProducer(InitProducerRequest.getDefaultInstance())
                         .hasError())
                 .isFalse();

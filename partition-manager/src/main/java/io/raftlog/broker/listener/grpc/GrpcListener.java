@@ -30,34 +30,34 @@ import java.util.stream.Stream;
  *
  * <p>Thread-safe.
  */
-public final class GrpcFront implements AutoCloseable {
-    /** Well above the largest batch: a slightly larger one gets an error that names it, not a broken stream. */
+public final class GrpcListener implements AutoCloseable {
+    /** Well above the largest batch, so that an oversized batch gets a precise error and does not break the stream. */
     private static final int MAX_REQUEST_BYTES = RecordBatch.MAX_BYTES + (4 << 20);
 
     /** raftlog's clients send a few hundred bytes of headers. */
     private static final int MAX_METADATA_BYTES = 8 * 1024;
 
     private static final int MAX_CONNECTIONS = 2_000;
-    private static final int MAX_CONNECTIONS_OF_ONE_ADDRESS = 1_000;
+    private static final int MAX_CONNECTIONS_PER_IP = 1_000;
     private static final int MAX_CALLS_PER_CONNECTION = 1024;
     /** Cancelled calls within the window. A consumer cancels a fetch when it seeks. */
     private static final int MAX_RESETS = 1_000;
 
     private static final int RESET_WINDOW_SECONDS = 10;
-    /** For connections without a call; a producer's stream is one. The client connects again when it needs to. */
+    /** Applies to connections without a call; a produce stream counts as a call. Clients reconnect on demand. */
     private static final Duration MAX_IDLE = Duration.ofMinutes(5);
 
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(30);
-    private static final Duration KEEP_ALIVE_ANSWER = Duration.ofSeconds(10);
-    private static final Duration CLIENTS_KEEP_ALIVE_AT_MOST_EVERY = Duration.ofSeconds(5);
-    private static final Duration LAST_ANSWERS = Duration.ofMillis(500);
+    private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration MIN_CLIENT_KEEP_ALIVE = Duration.ofSeconds(5);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofMillis(500);
 
     private final Server server;
     private final NodeAddress listen;
     private final EventLoopGroup network;
     private final CallLimits limits;
 
-    private GrpcFront(Server server, NodeAddress listen, EventLoopGroup network, CallLimits limits) {
+    private GrpcListener(Server server, NodeAddress listen, EventLoopGroup network, CallLimits limits) {
         this.server = server;
         this.listen = listen;
         this.network = network;
@@ -72,7 +72,7 @@ public final class GrpcFront implements AutoCloseable {
      * @param executor runs the handlers
      * @throws IOException if the address cannot be bound
      */
-    public static GrpcFront start(
+    public static GrpcListener start(
             NodeAddress listen,
             String clusterId,
             ClientServices services,
@@ -80,7 +80,7 @@ public final class GrpcFront implements AutoCloseable {
             SeedService seeds,
             Executor executor)
             throws IOException {
-        CallerErrorLogFilter.keepOutOfTheLog();
+        CallerErrorLogFilter.install();
         GrpcEndpoints endpoints = services.bind();
         List<ServerServiceDefinition> all = Stream.concat(
                         endpoints.services().stream(), Stream.of(peers.bindService(), seeds.bindService()))
@@ -92,10 +92,10 @@ public final class GrpcFront implements AutoCloseable {
         try {
             Server server = builder(listen, executor, network)
                     .addStreamTracerFactory(limits)
-                    .intercept(new OwnClusterOnly(clusterId))
+                    .intercept(new ClusterIdInterceptor(clusterId))
                     .addServices(all)
                     .build();
-            return new GrpcFront(server.start(), listen, network, limits);
+            return new GrpcListener(server.start(), listen, network, limits);
         } catch (IOException | RuntimeException e) {
             limits.close();
             network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
@@ -106,25 +106,24 @@ public final class GrpcFront implements AutoCloseable {
     private static NettyServerBuilder builder(NodeAddress listen, Executor executor, EventLoopGroup network) {
         return NettyServerBuilder.forAddress(new InetSocketAddress(listen.host(), listen.port()))
                 .channelFactory(() -> new BoundedAcceptor(
-                        MAX_CONNECTIONS,
-                        MAX_CONNECTIONS_OF_ONE_ADDRESS,
-                        "let the threads of a program share one client"))
+                        MAX_CONNECTIONS, MAX_CONNECTIONS_PER_IP, "let the threads of a program share one client"))
                 .bossEventLoopGroup(network)
                 .workerEventLoopGroup(network)
                 .executor(executor)
-                .callExecutor(peersAtOnce(executor))
+                .callExecutor(directForPeers(executor))
                 .maxInboundMessageSize(MAX_REQUEST_BYTES)
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)
                 .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
                 .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
                 .maxConnectionIdle(MAX_IDLE.toMillis(), TimeUnit.MILLISECONDS)
                 .keepAliveTime(KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS)
-                .keepAliveTimeout(KEEP_ALIVE_ANSWER.toMillis(), TimeUnit.MILLISECONDS)
-                .permitKeepAliveTime(CLIENTS_KEEP_ALIVE_AT_MOST_EVERY.toMillis(), TimeUnit.MILLISECONDS)
+                .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .permitKeepAliveTime(MIN_CLIENT_KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS)
                 .permitKeepAliveWithoutCalls(true);
     }
 
-    private static ServerCallExecutorSupplier peersAtOnce(Executor executor) {
+    /** Heartbeats and pre-votes run on the network thread, so that client requests never delay them. */
+    private static ServerCallExecutorSupplier directForPeers(Executor executor) {
         return new ServerCallExecutorSupplier() {
             @Override
             public <Q, A> Executor getExecutor(ServerCall<Q, A> call, Metadata metadata) {
@@ -145,15 +144,15 @@ public final class GrpcFront implements AutoCloseable {
     public void close() {
         server.shutdown();
         try {
-            if (!server.awaitTermination(LAST_ANSWERS.toMillis(), TimeUnit.MILLISECONDS)) {
-                server.shutdownNow().awaitTermination(LAST_ANSWERS.toMillis(), TimeUnit.MILLISECONDS);
+            if (!server.awaitTermination(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+                server.shutdownNow().awaitTermination(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             }
         } catch (InterruptedException e) {
             server.shutdownNow();
             Thread.currentThread().interrupt();
         } finally {
             limits.close();
-            network.shutdownGracefully(0, LAST_ANSWERS.toMillis(), TimeUnit.MILLISECONDS);
+            network.shutdownGracefully(0, SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         }
     }
 }

@@ -1,0 +1,32 @@
+package io.raftlog.broker.listener.kafka;
+
+import java.net.InetSocketAddress;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs why client connections are closed, once per host and reason. Such clients reconnect at once and would flood the
+ * log.
+ *
+ * <p>Thread-safe.
+ */
+final class ClientErrorLog {
+    private static final Logger LOG = LoggerFactory.getLogger(ClientErrorLog.class);
+    private static final int MAX_ENTRIES = 1_000;
+
+    private final Set<String> reported = ConcurrentHashMap.newKeySet();
+
+    /**
+     * @param fault what the client did wrong
+     * @param detail may differ between connections
+     */
+    void report(InetSocketAddress client, String fault, String detail) {
+        if (reported.size() < MAX_ENTRIES && reported.add(client.getHostString() + " " + fault)) {
+            LOG.warn("closing the connection of the Kafka client at {}: it {} {}", client, fault, detail);
+        } else {
+            LOG.debug("closing the connection of the Kafka client at {}: it {} {}", client, fault, detail);
+        }
+    }
+}
