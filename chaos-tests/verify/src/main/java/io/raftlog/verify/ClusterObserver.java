@@ -66,7 +66,7 @@ final class ClusterObserver implements ClusterHealth {
         List<ReplicaStatus> replicas = new ArrayList<>();
         for (ClusterDescription.Node node : cluster.get().nodes()) {
             if (node.status().isEmpty()) {
-                problems.add("node " + node.nodeId() + " does not answer: " + node.unreachable());
+                problems.add("node " + node.nodeId() + " does not respond: " + node.unreachable());
                 continue;
             }
             NodeStatus status = node.status().get();
@@ -97,7 +97,7 @@ final class ClusterObserver implements ClusterHealth {
         return problems;
     }
 
-    /** The partitions that exist, by the name of their directory; empty if the cluster does not answer. */
+    /** The partitions that exist, by the name of their directory; empty if the cluster does not respond. */
     Optional<Map<String, ReplicaComparison.Cleanup>> partitions() throws InterruptedException {
         return await(client.admin().listTopics()).map(topics -> {
             Map<String, ReplicaComparison.Cleanup> partitions = new HashMap<>();

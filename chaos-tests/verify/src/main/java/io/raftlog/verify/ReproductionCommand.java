@@ -18,8 +18,8 @@ public record ReproductionCommand(String command) {
         lines.add(command);
         lines.add("");
         lines.add(
-                "The seed determines the records, the faults, their targets and their durations, relative to the observed");
-        lines.add("state of the cluster. It does not determine how threads interleave, so try a few times.");
+                "The seed determines the records, the faults, their targets and their durations, relative");
+        lines.add("to the state of the cluster. It does not determine thread timing, so try a few times.");
         lines.add("");
         lines.add("To check the recorded history again:");
         lines.add("");
