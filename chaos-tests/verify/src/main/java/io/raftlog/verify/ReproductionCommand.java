@@ -17,8 +17,7 @@ public record ReproductionCommand(String command) {
         List<String> lines = new ArrayList<>();
         lines.add(command);
         lines.add("");
-        lines.add(
-                "The seed determines the records, the faults, their targets and their durations, relative");
+        lines.add("The seed determines the records, the faults, their targets and their durations, relative");
         lines.add("to the state of the cluster. It does not determine thread timing, so try a few times.");
         lines.add("");
         lines.add("To check the recorded history again:");

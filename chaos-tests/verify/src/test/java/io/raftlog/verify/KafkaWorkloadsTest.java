@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.broker.Node;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.verify.kafka.KafkaLibrary;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The workloads of Kafka's client against a node in this JVM, so that mutants apply to the node. */
-@Slow("verifies a node for ten seconds, and restarts it")
+@LongRunning("the detector of two mutants; in CI, ScenarioTest runs the same workloads on three nodes")
 class KafkaWorkloadsTest {
     private static final String RAFT = "127.0.0.1:22381";
     private static final String KAFKA = "127.0.0.1:22382";

@@ -40,10 +40,10 @@ import picocli.CommandLine.Option;
             "Inject faults into a cluster while clients use it, and check what they saw.",
             "",
             "Starts three nodes, or --nodes, in a temporary directory, with proxies between them. While producers,"
-+ " consumers, a consumer group and transactions are running, one node at a time is killed, paused,"
-+ " cut off and so on, sometimes by two faults at once. Then all faults are healed, the nodes are"
-+ " restarted, the topics are read from the beginning, the replicas' files are compared byte by byte,"
-+ " and the nodes' logs are searched for errors that no fault explains."
+                    + " consumers, a consumer group and transactions are running, one node at a time is killed, paused,"
+                    + " cut off and so on, sometimes by two faults at once. Then all faults are healed, the nodes are"
+                    + " restarted, the topics are read from the beginning, the replicas' files are compared byte by byte,"
+                    + " and the nodes' logs are searched for errors that no fault explains."
                     + " With --bootstrap-server the same clients use that cluster, and no faults are injected."
         },
         footer = {"", "Exit code 0 only if no anomaly was found and enough was tested; else 5."},
@@ -91,7 +91,7 @@ public final class VerifyCommand extends Subcommand {
             paramLabel = "DIST",
             description =
                     "Instead of faults: start the nodes with the raftlog in this directory, do a rolling upgrade to"
-+ " this version, roll back, and upgrade again.")
+                            + " this version, roll back, and upgrade again.")
     @Nullable
     Path upgradeFrom;
 

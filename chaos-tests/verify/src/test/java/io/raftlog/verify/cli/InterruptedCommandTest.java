@@ -3,6 +3,7 @@ package io.raftlog.verify.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.cli.Main;
 import io.raftlog.tools.cluster.LocalCluster;
@@ -53,6 +54,7 @@ class InterruptedCommandTest {
     }
 
     @Test
+    @LongRunning("repeats the first test half a demo later")
     void aDemoWhoseKilledNodeIsRestarting() throws Exception {
         Process demo = start("demo", "--records", "20000");
         awaitWhileRunning(demo, () -> printed().contains("kill -9"));
