@@ -10,7 +10,8 @@ import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 
 /**
- * An application of Kafka in a process of its own, so that it can be killed. What it prints is in a file in {@code target}.
+ * An application of Kafka in a process of its own, so that it can be killed. What it prints is in a file in {@code
+ * target}.
  *
  * <p>Confined to one thread.
  */
@@ -28,7 +29,7 @@ final class Application implements AutoCloseable {
         printed = Path.of("target", name + ".log").toAbsolutePath();
         program = command.redirectErrorStream(true).redirectOutput(printed.toFile());
         process = program.start();
-        // What is printed after a kill is added.
+        // After a restart, the output is appended.
         program.redirectOutput(ProcessBuilder.Redirect.appendTo(printed.toFile()));
     }
 
@@ -48,7 +49,7 @@ final class Application implements AutoCloseable {
         }
     }
 
-    /** With {@code kill -9}: it neither ends its transactions nor leaves its groups. */
+    /** Sends {@code SIGKILL}: the application neither ends its transactions nor leaves its groups. */
     void kill() throws InterruptedException {
         process.destroyForcibly().waitFor();
     }
@@ -57,7 +58,7 @@ final class Application implements AutoCloseable {
         process = program.start();
     }
 
-    /** With {@code SIGTERM}, as services are stopped. */
+    /** Sends {@code SIGTERM}, as a service manager does. */
     @Override
     public void close() throws InterruptedException {
         process.destroy();

@@ -23,7 +23,7 @@ final class ConnectWorker {
         settings.put("bootstrap.servers", servers);
         settings.put("listeners", LISTENER);
         settings.put("exactly.once.source.support", "enabled");
-        // Do not look through all of the class path for connectors.
+        // Do not scan the whole class path for connectors.
         settings.put("plugin.discovery", "service_load");
         return Application.writeSettings(folder.resolve("worker.properties"), settings);
     }
@@ -37,9 +37,9 @@ final class ConnectWorker {
         await().atMost(KafkaClients.DEADLINE)
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .untilAsserted(() -> {
-                    HttpResponse<String> answer =
+                    HttpResponse<String> response =
                             HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
-                    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(201);
+                    assertThat(response.statusCode()).as(response.body()).isEqualTo(201);
                 });
     }
 }

@@ -18,15 +18,15 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**
- * Feeds the numbers 0, 1, 2, ... to a program that copies them to a topic, and kills two nodes meanwhile: the leader of a
- * partition of that topic, and then the coordinator of groups and transactions. The program must catch up while each of
- * them is down.
+ * Feeds the numbers 0, 1, 2, ... to a program that copies them to a topic, and kills two nodes meanwhile: the leader of
+ * a partition of that topic, and then the coordinator of groups and transactions. The program must catch up while each
+ * of them is down.
  *
  * <p>For one run.
  */
 final class CopyThroughKills {
     private static final long WRITE_INTERVAL_NANOS = 10_000_000;
-    /** So many consecutive numbers reach every partition. */
+    /** Enough consecutive numbers to reach every partition. */
     private static final int NUMBERS_PER_PHASE = 100;
 
     /** Where the program reads. */
@@ -98,7 +98,7 @@ final class CopyThroughKills {
         return copies;
     }
 
-    /** Waits until the program has created a topic. A client that asked for it earlier would create it with defaults. */
+    /** Waits until the program has created a topic. An earlier metadata request would create it with defaults. */
     static void awaitTopic(KafkaClients clients, Application program, String topic) {
         try (Admin admin = clients.admin()) {
             await().atMost(KafkaClients.DEADLINE)

@@ -33,7 +33,7 @@ record KafkaClients(String servers) {
         return Admin.create(with(Map.of()));
     }
 
-    /** Reads the committed records of a topic from its beginning, without a group, until what was read is enough. */
+    /** Reads the committed records of a topic from its beginning, without a group, until the predicate holds. */
     List<ConsumerRecord<String, String>> read(String topic, Predicate<List<ConsumerRecord<String, String>>> enough) {
         List<ConsumerRecord<String, String>> read = new ArrayList<>();
         try (KafkaConsumer<String, String> consumer = consumer("read_committed")) {
@@ -52,8 +52,8 @@ record KafkaClients(String servers) {
     }
 
     /**
-     * Reads the committed records of a topic, up to its end. Waits for open transactions, which may end by their timeout
-     * only.
+     * Reads the committed records of a topic, up to its end. Waits for open transactions, which may only end by their
+     * timeout.
      */
     List<ConsumerRecord<String, String>> readCommitted(String topic) {
         try (KafkaConsumer<String, String> all = consumer("read_uncommitted");
@@ -76,8 +76,8 @@ record KafkaClients(String servers) {
     }
 
     /**
-     * Repeats something until an application writes to a topic. As transactions that are still open count, it is in the
-     * middle of its work then.
+     * Repeats an action until an application writes to a topic. Records of open transactions count, so the application
+     * may be within a transaction when this returns.
      */
     void untilWritten(String topic, Runnable meanwhile) {
         try (KafkaConsumer<String, String> all = consumer("read_uncommitted")) {
@@ -91,7 +91,10 @@ record KafkaClients(String servers) {
         }
     }
 
-    /** Removes the members of a killed application from its group, which would miss them after 45 seconds only. */
+    /**
+     * Removes the members of a killed application from its group, which would otherwise wait for the session timeout of
+     * 45 seconds.
+     */
     void removeMembers(String group) throws Exception {
         try (Admin admin = admin()) {
             admin.removeMembersFromConsumerGroup(group, new RemoveMembersFromConsumerGroupOptions())

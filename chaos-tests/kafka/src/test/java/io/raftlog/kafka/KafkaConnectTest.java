@@ -19,7 +19,7 @@ import org.apache.kafka.connect.cli.ConnectDistributed;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kafka Connect with one worker, which keeps all that it knows in topics, and writes each record of a source once. */
+/** Kafka Connect with one worker, which keeps its state in topics, and writes each record of a source once. */
 @LongRunning("a Connect worker that is killed and restarted")
 @RaftlogCluster(nodes = 4)
 class KafkaConnectTest {
@@ -32,7 +32,7 @@ class KafkaConnectTest {
     @TempDir
     Path folder;
 
-    /** The worker is killed between: the next one finds the connector, and where it was, in the topics. */
+    /** The worker is killed midway. Its successor finds the connector and its offsets in the topics. */
     @Test
     void linesGoFromAFileThroughATopicToAFileOnceAndInOrder(ClusterControl cluster) throws Exception {
         Path file = folder.resolve("app.log");

@@ -36,7 +36,7 @@ class KafkaExactlyOnceTest {
     private final AtomicBoolean running = new AtomicBoolean(true);
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
-    /** Instances of the page's example, which are run as it tells to. */
+    /** Instances of the page's example, which are restarted after a failure, as the page says. */
     static final class ReceiptWriters {
         private ReceiptWriters() {}
 
@@ -53,14 +53,14 @@ class KafkaExactlyOnceTest {
                 try {
                     PageExample.writeReceipts(servers, instance, () -> true);
                 } catch (KafkaException failure) {
-                    // It is run again.
+                    // The loop restarts the example.
                 }
             }
         }
     }
 
     @Test
-    void eachTransactionIsThereAsAWholeAndOnceOrNotAtAll(ClusterControl cluster) throws Exception {
+    void eachTransactionIsAtomicAndAppliedAtMostOnce(ClusterControl cluster) throws Exception {
         KafkaClients clients = new KafkaClients(cluster.kafkaServers());
         Ledger ledger = new Ledger(clients, "ledger", PARTITIONS);
         try (Admin admin = clients.admin()) {
@@ -77,7 +77,7 @@ class KafkaExactlyOnceTest {
             Future<Integer> paying = threads.submit(() -> pay(clients));
 
             for (int round = 0; round < ROUNDS; round++) {
-                // It coordinates groups and transactions, too.
+                // The metadata leader also coordinates groups and transactions.
                 int coordinator = cluster.metadataLeader();
                 cluster.kill(coordinator);
                 awaitMore(ledger);
@@ -112,7 +112,7 @@ class KafkaExactlyOnceTest {
     }
 
     private static void assertNoneOpen(KafkaClients clients) {
-        // A new client: one that has lost a connection before may fail to ask that node again.
+        // A new client: one that has lost a connection before may fail to reach that node again.
         try (Admin admin = clients.admin()) {
             await().atMost(KafkaClients.DEADLINE)
                     .untilAsserted(

@@ -25,20 +25,20 @@ import org.apache.kafka.streams.KafkaStreams;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kafka Streams: all that it has read is in what it writes, exactly once. */
+/** Kafka Streams processes each input record exactly once. */
 @LongRunning("a Streams application that is killed and restarted")
 @RaftlogCluster(nodes = 4)
 class KafkaStreamsTest {
     private static final List<String> REGIONS = List.of("north", "south", "west");
     private static final int CUSTOMERS = 20;
 
-    /** The begin of an hour, and not long ago: topics keep records for a week, by their time. */
+    /** The start of a recent hour. Older timestamps would be deleted by retention. */
     private final long begin = Instant.now()
             .truncatedTo(ChronoUnit.HOURS)
             .minus(Duration.ofHours(6))
             .toEpochMilli();
 
-    /** What must have been sold, by region and hour. */
+    /** The expected sales, by region and hour. */
     private final Map<String, String> sold = new TreeMap<>();
 
     private int orders;

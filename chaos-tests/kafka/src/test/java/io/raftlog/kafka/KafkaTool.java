@@ -11,8 +11,8 @@ import java.util.List;
 import org.apache.kafka.common.utils.Exit;
 
 /**
- * Kafka's command line tools, as its scripts call them, but in this JVM: starting one for each command would take most of
- * the time of these tests. One at a time, as they print to the standard outputs.
+ * Kafka's command line tools, as its scripts call them, but in this JVM: starting one for each command would take most
+ * of the time of these tests. One at a time, as they print to the standard outputs.
  */
 final class KafkaTool {
     private static final Class<?>[] MAIN = {String[].class};
@@ -23,10 +23,10 @@ final class KafkaTool {
         this.servers = servers;
     }
 
-    /** What a tool printed on both outputs, and the code that it ended with. */
+    /** What a tool printed on both outputs, and its exit code. */
     record Result(int status, String printed) {}
 
-    /** Ends a tool in the place where it would end its process. */
+    /** Thrown where a tool would exit the JVM. */
     private static final class Ended extends Error {
         Ended() {
             super(null, null, false, false);
@@ -38,7 +38,7 @@ final class KafkaTool {
         return runWith("", tool, arguments);
     }
 
-    /** @param input what is typed */
+    /** @param input the standard input */
     String runWith(String input, Class<?> tool, String... arguments) {
         Result result = result(input, tool, arguments);
         if (result.status() != 0) {
@@ -80,7 +80,7 @@ final class KafkaTool {
             System.setErr(err);
             System.setIn(in);
         }
-        // Some tools catch whatever is thrown where they end, and end once more.
+        // Some tools catch the error of their first exit, and exit again.
         return ends.isEmpty() ? new Result(0, printed.toString(StandardCharsets.UTF_8)) : ends.get(0);
     }
 }

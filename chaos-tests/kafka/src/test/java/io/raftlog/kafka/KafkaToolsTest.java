@@ -67,7 +67,7 @@ class KafkaToolsTest {
         assertThat(configs("--describe", "--broker", "1", "--all")).contains("num.partitions=");
         assertThat(topics("--describe", "--under-replicated-partitions")).isBlank();
         topics("--delete", "--topic", "t");
-        // The next node asked may not have heard of it yet.
+        // Another node may not have applied the deletion yet.
         await().atMost(KafkaClients.DEADLINE)
                 .untilAsserted(() -> assertThat(topics("--list")).isBlank());
     }
@@ -99,7 +99,7 @@ class KafkaToolsTest {
                         "--formatter-property",
                         "key.separator=:"))
                 .contains(lines, "Processed a total of 100 messages");
-        // It ends while the last answers are under way.
+        // The tool exits while its last requests are still in flight.
         kafka.run(VerifiableProducer.class, "--topic", "t", "--max-messages", "50");
         await().atMost(KafkaClients.DEADLINE)
                 .untilAsserted(() -> assertThat(kafka.run(GetOffsetShell.class, "--topic", "t"))
@@ -158,7 +158,7 @@ class KafkaToolsTest {
     }
 
     @Test
-    void transactionsThatNobodyEnds(ClusterControl cluster) throws Exception {
+    void openTransactionsAreListedAndAborted(ClusterControl cluster) throws Exception {
         topics("--create", "--topic", "t", "--partitions", "1");
         KafkaClients clients = new KafkaClients(cluster.kafkaServers());
         try (var hanging = clients.producer(Map.of("transactional.id", "hanging"))) {
@@ -174,7 +174,7 @@ class KafkaToolsTest {
                     .containsPattern("Ongoing.*t-0");
             assertThat(transactions("describe-producers", "--topic", "t", "--partition", "0"))
                     .containsPattern("\\d+\\s+0\\s+");
-            // Its coordinator knows it, so it will end.
+            // The transaction is not hanging, because its coordinator knows it.
             assertThat(transactions("find-hanging", "--topic", "t")).doesNotContainPattern("t\\s+0\\s");
 
             transactions("abort", "--topic", "t", "--partition", "0", "--start-offset", "0");

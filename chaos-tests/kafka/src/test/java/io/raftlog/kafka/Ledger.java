@@ -16,7 +16,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Transactions that write one record to each partition of a topic, and what became of them.
+ * Transactions that write one record to each partition of a topic, and their outcomes.
  *
  * <p>Thread-safe.
  */
@@ -24,11 +24,11 @@ final class Ledger {
     enum Outcome {
         COMMITTED,
         ABORTED,
-        /** The producer was not told, or was replaced. */
+        /** The commit got no response, or the producer was fenced. */
         UNKNOWN
     }
 
-    /** Some transactions last longer, but none that is left open. */
+    /** The transaction timeout, which ends the transactions that are left open. */
     private static final int TIMEOUT_MS = 15_000;
 
     private static final int TRANSACTIONS_OF_A_PRODUCER = 30;
@@ -62,7 +62,7 @@ final class Ledger {
                 }
                 begin(producer, writer + "/" + (number + TRANSACTIONS_OF_A_PRODUCER - 1), Outcome.ABORTED);
             } catch (KafkaException replaced) {
-                // The next producer goes on.
+                // The next producer continues.
             } finally {
                 producer.close(Duration.ZERO);
             }
@@ -79,21 +79,21 @@ final class Ledger {
         }
     }
 
-    private void begin(KafkaProducer<String, String> producer, String transaction, Outcome meanwhile) {
-        outcomes.put(transaction, meanwhile);
+    private void begin(KafkaProducer<String, String> producer, String transaction, Outcome provisional) {
+        outcomes.put(transaction, provisional);
         producer.beginTransaction();
         for (int partition = 0; partition < partitions; partition++) {
             producer.send(new ProducerRecord<>(topic, partition, null, transaction));
         }
-        if (meanwhile == Outcome.ABORTED) {
-            // What was not sent yet would be left out.
+        if (provisional == Outcome.ABORTED) {
+            // An abort would drop the records that were not sent yet.
             producer.flush();
         }
     }
 
-    /** What is wrong with the committed records of the topic. */
+    /** Returns the violations in the committed records of the topic. */
     List<String> check(List<ConsumerRecord<String, String>> committed) {
-        List<String> wrong = new ArrayList<>();
+        List<String> violations = new ArrayList<>();
         Map<Integer, List<String>> byPartition = committed.stream()
                 .collect(Collectors.groupingBy(
                         ConsumerRecord::partition, Collectors.mapping(ConsumerRecord::value, Collectors.toList())));
@@ -102,23 +102,23 @@ final class Ledger {
             List<String> here = byPartition.getOrDefault(partition, List.of());
             Set<String> once = new HashSet<>(here);
             if (once.size() < here.size()) {
-                wrong.add("partition " + partition + " has records twice");
+                violations.add("partition " + partition + " has records twice");
             }
             if (!once.equals(everywhere)) {
                 Set<String> one = new HashSet<>(once);
                 one.removeAll(everywhere);
                 Set<String> other = new HashSet<>(everywhere);
                 other.removeAll(once);
-                wrong.add("only partition " + partition + " has " + one + ", and only partition 0 has " + other);
+                violations.add("only partition " + partition + " has " + one + ", and only partition 0 has " + other);
             }
         }
         outcomes.forEach((transaction, outcome) -> {
             if (outcome == Outcome.COMMITTED && !everywhere.contains(transaction)) {
-                wrong.add("committed transaction " + transaction + " is missing");
+                violations.add("committed transaction " + transaction + " is missing");
             } else if (outcome == Outcome.ABORTED && everywhere.contains(transaction)) {
-                wrong.add("aborted transaction " + transaction + " can be read");
+                violations.add("aborted transaction " + transaction + " can be read");
             }
         });
-        return wrong;
+        return violations;
     }
 }

@@ -94,7 +94,7 @@ class MirrorMakerTest {
                 "heartbeats.topic.")) {
             settings.put(topic + "replication.factor", "1");
         }
-        // So as not to wait: a minute each.
+        // The defaults are a minute each.
         settings.put("emit.checkpoints.interval.seconds", "1");
         settings.put("sync.group.offsets.interval.seconds", "1");
         settings.put("offset.lag.max", "0");

@@ -29,8 +29,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Clients that are not written in Java; {@code install-clients.sh} of this module installs them. What is not there is
- * skipped, with the reason.
+ * Clients that are not written in Java; {@code install-clients.sh} of this module installs them. A test is skipped if
+ * its client is not installed.
  */
 @Slow("clients that join groups, one after the other")
 @RaftlogCluster(nodes = 4)
@@ -41,7 +41,7 @@ class OtherLanguagesTest {
     @TempDir
     Path folder;
 
-    /** Reads back in another process what was compressed in one, from the files of the nodes. */
+    /** One process compresses the records, and another reads them back. */
     @ParameterizedTest
     @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
     void kcatWritesWithEachCodecAndReads(String codec, ClusterControl cluster) throws Exception {
@@ -83,7 +83,7 @@ class OtherLanguagesTest {
         assertThat(run(program)).contains("ann saw /home\n");
     }
 
-    /** In the first version of the protocol for transactions: Kafka's Java client takes the second. */
+    /** Covers the transaction protocol before KIP-890, which Kafka's Java client no longer uses. */
     @Test
     void cWritesOneReceiptForEachPaymentThoughTheCoordinatorIsKilled(ClusterControl cluster) throws Exception {
         String program;

@@ -11,7 +11,7 @@ import java.util.Properties;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** The examples of {@code docs/kafka.md}, to be run as they stand there. */
+/** The examples of {@code docs/kafka.md}, to be run unchanged. */
 final class Page {
     private static final Path PAGE = Path.of("..", "..", "docs", "kafka.md");
     /** Where the page's clients connect to. */
@@ -37,7 +37,7 @@ final class Page {
         return blocks.get(0).replace(SERVER, server);
     }
 
-    /** The block of settings that has this one. */
+    /** The block of settings that contains this key. */
     static Map<String, String> settings(String key) throws IOException {
         for (String block : blocks("properties")) {
             Properties settings = new Properties();

@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.io.Writer;
 
 /**
- * A temporary PostgreSQL server with logical replication, and a {@code psql} session on it. Debian's {@code pg_virtualenv}
- * removes the server when the session ends, which it also does if this JVM is killed.
+ * A temporary PostgreSQL server with logical replication, and a {@code psql} session on it. Debian's {@code
+ * pg_virtualenv} removes the server when the session ends, which it also does if this JVM is killed.
  *
  * <p>For one thread at a time.
  */
@@ -17,7 +17,7 @@ final class Postgres implements AutoCloseable {
 
     private final Process session;
     private final Writer statements;
-    private final BufferedReader answers;
+    private final BufferedReader output;
 
     Postgres() throws IOException {
         session = new ProcessBuilder(
@@ -25,7 +25,7 @@ final class Postgres implements AutoCloseable {
                 .redirectErrorStream(true)
                 .start();
         statements = session.outputWriter(UTF_8);
-        answers = session.inputReader(UTF_8);
+        output = session.inputReader(UTF_8);
     }
 
     /** One of libpq's environment variables, such as {@code PGPORT}. */
@@ -43,7 +43,7 @@ final class Postgres implements AutoCloseable {
         statements.write(input + "\n");
         statements.flush();
         StringBuilder printed = new StringBuilder();
-        for (String line = answers.readLine(); line != null; line = answers.readLine()) {
+        for (String line = output.readLine(); line != null; line = output.readLine()) {
             if (line.startsWith(DONE)) {
                 return line.substring(DONE.length());
             }

@@ -24,8 +24,8 @@ import org.apache.kafka.streams.kstream.TimeWindows;
 /**
  * A Streams application: which orders were paid, by region and hour.
  *
- * <p>It joins two streams in a window, the result with a table, and collects that by another key in windows. So it has each
- * kind of topic that Streams makes for itself. An order that is processed twice is there twice.
+ * <p>It joins two streams in a window, the result with a table, and collects that by another key in windows. So it has
+ * each kind of topic that Streams creates internally. An order that is processed twice appears twice in the output.
  */
 final class Sales {
     static final String APPLICATION = "sales";
@@ -55,7 +55,7 @@ final class Sales {
                 StreamsConfig.EXACTLY_ONCE_V2,
                 StreamsConfig.COMMIT_INTERVAL_MS_CONFIG,
                 500,
-                // What is processed is written at once, and not when it is committed.
+                // Without a cache, results are written at once instead of at the commit.
                 StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG,
                 0,
                 StreamsConfig.DEFAULT_KEY_SERDE_CLASS_CONFIG,

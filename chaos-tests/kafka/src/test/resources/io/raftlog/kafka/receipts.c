@@ -1,12 +1,12 @@
 /*
- * Writes one receipt for each payment, as the Java example of docs/kafka.md, and ends after as many payments as it is told.
- * Some transactions are aborted, and done again.
+ * Writes one receipt for each payment, as the Java example of docs/kafka.md, and exits after the given number of payments.
+ * Some transactions are aborted, and retried.
  */
 #include <librdkafka/rdkafka.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { TIMEOUT_MS = 60000, MOST_IN_ONE = 10, ABORTED_EVERY = 4 };
+enum { TIMEOUT_MS = 60000, MAX_PER_TRANSACTION = 10, ABORTED_EVERY = 4 };
 
 static void set(rd_kafka_conf_t *conf, const char *name, const char *value) {
     char error[512];
@@ -66,12 +66,12 @@ int main(int count, char **arguments) {
 
     int payments = atoi(arguments[2]);
     for (int paid = 0, transaction = 1; paid < payments; transaction++) {
-        /* From before the records: if the group assigns anew while they are read, their offsets are refused. */
+        /* Taken before the poll: if the group rebalances during the poll, the offsets must be refused. */
         rd_kafka_consumer_group_metadata_t *member = rd_kafka_consumer_group_metadata(consumer);
         rd_kafka_topic_partition_list_t *next = rd_kafka_topic_partition_list_new(1);
         int read = 0, sent = 1;
         worked("begin", rd_kafka_begin_transaction(producer));
-        while (read < MOST_IN_ONE && paid + read < payments) {
+        while (read < MAX_PER_TRANSACTION && paid + read < payments) {
             rd_kafka_message_t *payment = rd_kafka_consumer_poll(consumer, read ? 0 : 1000);
             if (!payment && read) break;
             if (payment && !payment->err) {

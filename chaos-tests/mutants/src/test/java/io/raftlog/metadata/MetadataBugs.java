@@ -13,7 +13,7 @@ public final class MetadataBugs {
         return System.nanoTime();
     }
 
-    /** Takes every copy of a command for the first. */
+    /** Treats every copy of a command as the first. */
     public static boolean alwaysNew(TransactionSenders senders, ChangeTransactions command) {
         return true;
     }

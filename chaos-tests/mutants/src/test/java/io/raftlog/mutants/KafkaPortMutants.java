@@ -6,7 +6,7 @@ import static io.raftlog.mutants.TestModule.VERIFY;
 import java.time.Duration;
 import java.util.List;
 
-/** Mutants that only Kafka's clients suffer from, and that {@code raftlog verify --client kafka} must find. */
+/** Mutants that affect only Kafka's clients, and that {@code raftlog verify --client kafka} must find. */
 final class KafkaPortMutants {
     private static final String BROKER = "io.raftlog.broker.";
     private static final String PARTITION = "io.raftlog.partition.";
@@ -21,7 +21,7 @@ final class KafkaPortMutants {
                     verify("resume-skip")),
             new Mutant(
                     "M30",
-                    "a busy partition refuses a batch and takes later ones, so a producer without idempotence is reordered",
+                    "a busy partition refuses a batch and accepts later ones, so a producer without idempotence is reordered",
                     List.of(in(BROKER + "listener.kafka.ProduceRequests", "append")
                             .calls(BROKER + "api.ProduceHandler", "append")
                             .becomes(BROKER + "api.ProduceBugs#refusedIfBusy")),

@@ -15,9 +15,9 @@ import static io.raftlog.mutants.TestModule.RAFT_LOG;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** All mutants, in the order of their numbers. What a bug does in detail stands in the class that its code is in. */
+/** All mutants, in the order of their numbers. The code of each bug is in a class named {@code *Bugs}. */
 final class Mutants {
-    /** M24 is the checker's own. */
+    /** M24, a checker that misses an anomaly, is covered by the checker's fixtures. */
     static final List<String> NUMBERS = List.of(
             "M1", "M2", "M3", "M4", "M5", "M6", "M7", "M8", "M9", "M10", "M11", "M12", "M13", "M14", "M15", "M16",
             "M17", "M18", "M19", "M20", "M21", "M22", "M23", "M25", "M26", "M27", "M28", "M29", "M30");
@@ -29,10 +29,10 @@ final class Mutants {
     private static final String METADATA = "io.raftlog.metadata.";
     private static final String RATIS_KEYS = "org.apache.ratis.server.RaftServerConfigKeys$";
 
-    /** Proves that a mutant which finds no place is red. */
+    /** Proves that a mutant whose target does not exist fails the tests. */
     static final Mutant GONE = new Mutant(
             "GONE",
-            "a change of what is not there",
+            "a change of code that does not exist",
             List.of(
                     in(PARTITION + "ProducerSequence", "admitted").whole().isLeftOut(),
                     in(PARTITION + "PartitionState", "decide").whole().becomes(PARTITION + "NoSuchBugs#decide")),
@@ -59,7 +59,7 @@ final class Mutants {
                     simulation("missing|durable|was forced")),
             new Mutant(
                     "M3-async",
-                    "Ratis counts entries whose force has only begun",
+                    "Ratis counts entries whose fsync has only begun",
                     List.of(in(RAFT + "host.RaftSettings", "durability")
                             .calls(RATIS_KEYS + "Log", "setAsyncFlushEnabled")
                             .becomes(RAFT + "machine.RaftBugs#asyncFlush")),
@@ -73,7 +73,7 @@ final class Mutants {
                     settings("anEntryCountsOnlyOnceItIsForced", "unsafe flush")),
             new Mutant(
                     "M3-data",
-                    "entries count while their data are still being forced",
+                    "entries count while their data is still being synced",
                     List.of(in(RAFT + "machine.RatisLogBackedStateMachine", "flush")
                             .calls(RAFT + "machine.DataFlusher", "run")
                             .becomes(RAFT + "machine.RaftBugs#begun")),
@@ -110,7 +110,7 @@ final class Mutants {
                     simulation("nothing twice|is unknown at")),
             new Mutant(
                     "M5-seed",
-                    "a replica that was filled from another does not know the sequences of producers",
+                    "a replica that was seeded from another does not know the sequences of producers",
                     List.of(in(PARTITION + "PartitionStateMachine", "installSeed")
                             .calls(PARTITION + "ReplicaSeed", "install")
                             .becomes(PARTITION + "PartitionBugs#installedWithoutProducers")),
@@ -130,7 +130,7 @@ final class Mutants {
                     simulation("nothing twice|state of node|is unknown at")),
             new Mutant(
                     "M6",
-                    "a retry is answered with the end of the partition, not with the offset of its original",
+                    "a retry gets the end offset of the partition instead of its original offset",
                     List.of(in(PARTITION + "PartitionState", "decide")
                             .calls(PARTITION + "ProducerSequence", "admit")
                             .becomes(PARTITION + "PartitionBugs#admittedAtTheEnd")),
@@ -143,7 +143,7 @@ final class Mutants {
                     simulation("acknowledged")),
             new Mutant(
                     "M7-index",
-                    "a checkpoint is found with an older Raft index than its state has",
+                    "a checkpoint is read with an older Raft index than its state has",
                     List.of(in(PARTITION + "CheckpointFile", "read")
                             .calls(PARTITION + "PartitionCheckpointCodec", "decode")
                             .becomes(PARTITION + "PartitionBugs#decodedWithOlderIndex")),
@@ -163,7 +163,7 @@ final class Mutants {
                             "is next")),
             new Mutant(
                     "M8",
-                    "what had been forced is cut as a torn end, and its offsets are given again",
+                    "synced records are truncated as a torn write, and their offsets are reused",
                     List.of(in(LOG + "LogRecovery", "requireDurable").whole().isLeftOut()),
                     new Detector(
                             RAFT_LOG,
@@ -185,7 +185,7 @@ final class Mutants {
                             "Expecting any element of")),
             new Mutant(
                     "M10-partition",
-                    "which producer is forgotten is left to chance",
+                    "replicas forget producers at random",
                     List.of(in(PARTITION + "PartitionState", "append")
                             .calls("java.util.Map", "remove")
                             .becomes(PARTITION + "PartitionBugs#removeAndSometimesForget")),
@@ -223,14 +223,14 @@ final class Mutants {
                     coordinators("acknowledged after|to be greater than or equal to")),
             new Mutant(
                     "M13",
-                    "a member is told of a partition that another still has",
+                    "a member is assigned a partition that another member still owns",
                     List.of(in(Detectors.HOSTED + "GroupOperations", "unacknowledgedAssignment")
                             .calls(Detectors.HOSTED + "GroupIndex", "assigned")
                             .becomes(Detectors.HOSTED + "CoordinatorBugs#target")),
                     coordinators("has it too")),
             new Mutant(
                     "M14-poll",
-                    "what a poll gives is committed before the application is done with it",
+                    "polled records are committed before the application has processed them",
                     List.of(in(SDK + "internal.PollProcessing", "processed")
                             .whole()
                             .becomes(SDK + "internal.ClientBugs#processedWhenDelivered")),
@@ -242,7 +242,7 @@ final class Mutants {
                             "Optional.8.\\s+to contain:\\s+4L")),
             new Mutant(
                     "M14-handler",
-                    "what a handler still works on is committed",
+                    "records that a handler is still processing are committed",
                     List.of(in(SDK + "group.ProcessedOffsets", "committable")
                             .calls("java.util.TreeSet", "isEmpty")
                             .becomes(SDK + "group.GroupBugs#nothingInFlight")),
@@ -254,7 +254,7 @@ final class Mutants {
                             "expected: ")),
             new Mutant(
                     "M17-client",
-                    "the CRC of what was fetched is not looked at",
+                    "the CRC of fetched batches is not checked",
                     List.of(in(SDK + "consumer.BatchCheck", "violation")
                             .calls("io.raftlog.record.RecordBatch", "crcMatches")
                             .becomes(SDK + "consumer.FetchBugs#trusted")),
@@ -266,7 +266,7 @@ final class Mutants {
                             "but was:.* 29L")),
             new Mutant(
                     "M17-start",
-                    "the CRC of what a crash left is not looked at",
+                    "recovery does not check the CRC of batches",
                     List.of(in(LOG + "BatchCursor", "requireCrc").whole().isLeftOut()),
                     new Detector(
                             RAFT_LOG,
@@ -276,7 +276,7 @@ final class Mutants {
                             "flipped")),
             new Mutant(
                     "M18",
-                    "any damage of a Raft log is taken for a torn end",
+                    "any damage of a Raft log is mistaken for a torn write",
                     List.of(in(RAFT + "gate.GateDecision", "claims").whole().becomes(RAFT + "gate.GateBugs#noClaims")),
                     new Detector(
                             RAFT_LOG,
@@ -286,7 +286,7 @@ final class Mutants {
                             "Expecting size of")),
             new Mutant(
                     "M19-segment",
-                    "the directory is not synced after a segment was begun",
+                    "the directory is not synced after a segment is created",
                     List.of(in(LOG + "PartitionLog", "rollActive")
                             .calls(LOG + "disk.Disk", "syncDirectory")
                             .isLeftOut()),
@@ -298,7 +298,7 @@ final class Mutants {
                             "\\[end, ")),
             new Mutant(
                     "M19-checkpoint",
-                    "the directory is not synced after a checkpoint took its place",
+                    "the directory is not synced after a checkpoint is renamed",
                     List.of(in(LOG + "disk.ChecksummedFile", "write")
                             .calls(LOG + "disk.Disk", "syncDirectory")
                             .isLeftOut()),
@@ -310,21 +310,21 @@ final class Mutants {
                             "but was empty")),
             new Mutant(
                     "M20-option",
-                    "Ratis answers reads without asking a majority",
+                    "Ratis serves reads without confirming its leadership with a quorum",
                     List.of(in(RAFT + "host.RaftSettings", "durability")
                             .calls(RATIS_KEYS + "Read", "setOption")
                             .isLeftOut()),
                     settings("aReadConfirmsLeadershipWithAMajority", "LINEARIZABLE")),
             new Mutant(
                     "M20-round",
-                    "a leader that once had a majority tells the end without asking again",
+                    "a leader returns the end offset without confirming its leadership again",
                     List.of(in(RAFT + "ratis.RatisGroup", "confirmLeadership")
                             .calls(RAFT + "transport.PeerTransport", "confirmLeadership")
                             .becomes(RAFT + "machine.RaftBugs#unasked")),
                     threeReplicas("aLeaderWithoutAMajorityReportsNoEndOffset", "to have failed")),
             new Mutant(
                     "M21",
-                    "a topic that was deleted is made again with its old id, so its groups and directories are too",
+                    "a deleted topic is recreated with its old id, and so with its Raft groups and directories",
                     List.of(in(METADATA + "TopicDecisions", "create")
                             .calls(METADATA + "MetadataDraft", "wasDeleted")
                             .becomes(METADATA + "MetadataBugs#neverThere")),
@@ -356,7 +356,7 @@ final class Mutants {
                     simulation("nothing twice")),
             new Mutant(
                     "M23",
-                    "an outcome that is unknown is told as a failure",
+                    "an unknown outcome is reported as a definite failure",
                     List.of(in(SDK + "producer.PartitionLane", "failUnknown")
                             .calls(SDK + "routing.Failure", "unknown")
                             .becomes(SDK + "producer.LaneBugs#definite")),
@@ -369,7 +369,7 @@ final class Mutants {
                     simulation("certainly not appended")),
             new Mutant(
                     "M25-copy",
-                    "a second vote in a term takes the place of the first",
+                    "a second vote in a term overwrites the first",
                     List.of(in(RAFT + "workaround.VoteBackup", "settle")
                             .calls(RAFT + "workaround.Vote", "isForgottenBy")
                             .becomes(RAFT + "gate.GateBugs#neverForgotten")),
@@ -381,7 +381,7 @@ final class Mutants {
                             " after term")),
             new Mutant(
                     "M25-asked",
-                    "a vote is told without a look at what was told before",
+                    "a vote is sent without checking the earlier votes of its term",
                     List.of(in(RAFT + "transport.PeerCalls", "vote")
                             .calls(RAFT + "transport.PeerCalls", "maySend")
                             .becomes(RAFT + "transport.TransportBugs#anyVoteMayBeSent")),

@@ -25,7 +25,7 @@ final class TransactionMutants {
                     lateCommit("aLateCopyOfACommitDoesNotEndTheNextTransaction")),
             new Mutant(
                     "M15-coordinator",
-                    "a commit that an earlier coordinator was told ends the producer's next transaction",
+                    "a commit that an earlier coordinator received ends the producer's next transaction",
                     List.of(in(METADATA + "MetadataState", "changeTransactions")
                             .calls(METADATA + "v1.ChangeTransactions", "getCoordinator")
                             .isLeftOut()),
@@ -79,7 +79,7 @@ final class TransactionMutants {
                     compactedTransactions("")),
             new Mutant(
                     "M26-open",
-                    "compaction takes the records of an open transaction for committed ones",
+                    "compaction treats the records of an open transaction as committed",
                     List.of(in(PARTITION + "LogMaintainer", "touchableOffset")
                             .calls(PARTITION + "PartitionStateMachine", "lastStableOffset")
                             .becomes(PARTITION + "PartitionBugs#committed")),
@@ -91,7 +91,7 @@ final class TransactionMutants {
                             "0=a")),
             new Mutant(
                     "M27-skipped",
-                    "a transaction is over although a partition lacks its marker",
+                    "a transaction completes although a partition lacks its marker",
                     List.of(in(TRANSACTION + "TransactionMarkers", "end")
                             .calls(PARTITION + "LocalPartition", "end")
                             .becomes(TRANSACTION + "TransactionBugs#notWritten")),

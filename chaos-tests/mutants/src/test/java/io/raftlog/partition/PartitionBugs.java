@@ -61,13 +61,13 @@ public final class PartitionBugs {
         return file.read().map(PartitionBugs::stripped);
     }
 
-    /** Answers a retry with the end of the partition. */
+    /** Returns the end offset of the partition for a retry. */
     public static Admission admittedAtTheEnd(ProducerSequence sequence, BatchMeta batch, PartitionState state) {
         Admission admission = sequence.admit(batch);
         return admission instanceof Admission.Duplicate ? new Admission.Duplicate(state.nextOffset()) : admission;
     }
 
-    /** A start believes to stand one entry before where the state does. */
+    /** Reads a checkpoint with a Raft index that is one too low. */
     public static PartitionCheckpoint decodedWithOlderIndex(ByteBuffer bytes) {
         PartitionCheckpoint checkpoint = PartitionCheckpointCodec.decode(bytes);
         EntryPosition at = checkpoint.applied();
@@ -84,7 +84,7 @@ public final class PartitionBugs {
         return Math.max(logStart, firstOpen) + 1;
     }
 
-    /** Takes every committed entry for stable, also if its transaction is open. */
+    /** Treats every committed entry as stable, even if its transaction is open. */
     public static HighWatermark committed(PartitionStateMachine machine) {
         return machine.highWatermark();
     }
@@ -94,7 +94,7 @@ public final class PartitionBugs {
         return true;
     }
 
-    /** Now and then a producer is forgotten when it appends. */
+    /** Randomly forgets a producer when it appends. */
     public static @Nullable Object removeAndSometimesForget(Map<?, ?> producers, Object id) {
         Object removed = producers.remove(id);
         return new Random().nextInt(20) == 0 ? null : removed;

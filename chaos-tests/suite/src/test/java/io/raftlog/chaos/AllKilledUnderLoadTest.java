@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** All nodes are killed at once, again and again, in the middle of writing: each time they come back by themselves. */
+/** Kills all nodes at once during writes, several times. They must recover without manual help. */
 @LongRunning("a soak; PowerCutTest stops all nodes under load in CI")
 class AllKilledUnderLoadTest {
     private static final int ROUNDS = 5;
@@ -56,7 +56,7 @@ class AllKilledUnderLoadTest {
     }
 
     @Test
-    void everyReplicaOpensAgainWithAllThatWasAcknowledged() throws Exception {
+    void everyReplicaRecoversWithAllAcknowledgedRecords() throws Exception {
         try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers())) {
             client.admin()
                     .createTopic(NewTopic.of(TOPIC).withPartitions(6).withReplicationFactor(NODES))
@@ -71,7 +71,7 @@ class AllKilledUnderLoadTest {
         assertThat(readAll()).containsAll(acknowledged);
     }
 
-    /** Sends without waiting; what is in flight when the nodes die is torn wherever it is. */
+    /** Sends without waiting; writes in flight are torn at random positions when the nodes die. */
     private void writeUntilKilled() throws InterruptedException {
         var enough = new CountDownLatch(ACKNOWLEDGED_BEFORE_KILL);
         var killed = new AtomicBoolean();
@@ -98,7 +98,7 @@ class AllKilledUnderLoadTest {
                 Producer<byte[], String> producer = client.producer(Serdes.bytes(), Serdes.string())
                         .batchBytes(16_384)
                         .bufferBytes(1 << 20)
-                        // All that is unanswered when the nodes die is waited for as long.
+                        // Closing the producer waits this long for the records in flight.
                         .deliveryTimeout(Duration.ofSeconds(2))
                         .build()) {
             while (!killed.get()) {
@@ -117,9 +117,9 @@ class AllKilledUnderLoadTest {
     private static List<Path> quarantined() throws IOException {
         var found = new ArrayList<Path>();
         for (int node = 1; node <= NODES; node++) {
-            Path aside = cluster.root().resolve("node-" + node).resolve("data/raft/quarantined");
-            if (Files.exists(aside)) {
-                try (Stream<Path> groups = Files.list(aside)) {
+            Path quarantine = cluster.root().resolve("node-" + node).resolve("data/raft/quarantined");
+            if (Files.exists(quarantine)) {
+                try (Stream<Path> groups = Files.list(quarantine)) {
                     found.addAll(groups.toList());
                 }
             }

@@ -36,9 +36,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** The lines between the parts, as docs/architecture.md draws them. */
+/** Checks the dependency rules of docs/architecture.md. */
 class ArchitectureRules {
-    /** One line of its picture: {@code raft-log ─► protocol}. */
+    /** One line of the module diagram: {@code raft-log ─► protocol}. */
     private static final Pattern ARROW = Pattern.compile("^ +([a-z-]+) +─► +([a-z, -]+)$", Pattern.MULTILINE);
 
     private static final Map<String, String> MODULE_OF_PACKAGE = Map.ofEntries(
@@ -91,7 +91,7 @@ class ArchitectureRules {
             .withImportOption(NO_TEST_JARS)
             .importPackages("io.raftlog");
 
-    /** The chaos tests are a part of their own although Maven calls them tests. */
+    /** The chaos tests count as a module, although they are test classes. */
     private static final JavaClasses PRODUCTION_AND_CHAOS = new ClassFileImporter()
             .withImportOption(location -> ImportOption.Predefined.DO_NOT_INCLUDE_TESTS.includes(location)
                     || location.contains("/io/raftlog/chaos/"))
@@ -109,9 +109,9 @@ class ArchitectureRules {
                 .check(PRODUCTION);
     }
 
-    /** But for the definitions of configuration keys, which are a public part of it. */
+    /** Kafka's {@code ConfigDef}, a public API, may be used anywhere. */
     @Test
-    void kafkaIsKnownToTheHostedCoordinatorTheFrontForItsClientsAndToolsThatUseThem() {
+    void onlyTheHostedCoordinatorTheKafkaListenerAndKafkaClientsImportKafka() {
         noClasses()
                 .that()
                 .resideOutsideOfPackages(
@@ -128,7 +128,7 @@ class ArchitectureRules {
     }
 
     @Test
-    void nobodyReachesIntoTheHostedCoordinator() {
+    void theHostedCoordinatorIsUsedOnlyThroughItsPublicClasses() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("io.raftlog.broker.group.hosted..")
@@ -139,7 +139,7 @@ class ArchitectureRules {
     }
 
     @Test
-    void grpcIsKnownAtTheEdgesAlone() {
+    void onlyTransportPackagesImportGrpcAndNetty() {
         noClasses()
                 .that()
                 .resideOutsideOfPackages(
@@ -194,8 +194,8 @@ class ArchitectureRules {
     }
 
     /**
-     * There are two exceptions. The package {@code peer} serves other nodes, not clients. {@code KafkaGroups} is the handler
-     * for Kafka's group messages, whose types the API must not know.
+     * There are two exceptions. The package {@code peer} serves other nodes, not clients. {@code KafkaGroups} is the
+     * handler for Kafka's group messages, whose types the API must not know.
      */
     @Test
     void listenersUseOnlyTheApiAndValues() {
@@ -248,7 +248,7 @@ class ArchitectureRules {
 
     /** Compaction is a package of its own and rewrites segments; nothing else outside may touch them. */
     @Test
-    void segmentsAreForTheLogAlone() {
+    void onlyTheLogPackageUsesSegments() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("io.raftlog.log..")
@@ -324,7 +324,7 @@ class ArchitectureRules {
     }
 
     @Test
-    void thePictureIsWhatTheImportsSay() throws IOException {
+    void theModuleDiagramMatchesTheImports() throws IOException {
         assertThat(drawn()).isEqualTo(imported());
     }
 

@@ -30,15 +30,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A backup is taken while producers write and a group commits. What was acknowledged before it began is in the cluster to
- * which it is restored, at the same offsets.
+ * A backup is taken while producers write and a group commits. What was acknowledged before it began is in the cluster
+ * to which it is restored, at the same offsets.
  */
 @LongRunning("two clusters of three nodes; BackupCommandsTest runs in CI")
 class BackupUnderLoadTest {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
-    private static final int ENOUGH = 20_000;
-    /** Records that are sent before one of them is waited for, so that the test's memory holds all. */
-    private static final int TOGETHER = 100;
+    private static final int RECORDS_BEFORE_BACKUP = 20_000;
+    /** Limits the records in flight, and so the memory of the test. */
+    private static final int MAX_IN_FLIGHT = 100;
 
     private static final int PARTITIONS = 3;
     private static final String WRITTEN = "written";
@@ -65,7 +65,8 @@ class BackupUnderLoadTest {
             compacted = compact(client);
             Thread writer = started(() -> write(client));
             Thread reader = started(() -> readAndCommit(client));
-            await().atMost(DEADLINE).until(() -> count(acknowledged) >= ENOUGH && committed.size() == PARTITIONS);
+            await().atMost(DEADLINE)
+                    .until(() -> count(acknowledged) >= RECORDS_BEFORE_BACKUP && committed.size() == PARTITIONS);
 
             acknowledged.forEach((partition, records) -> before.put(partition, new TreeMap<>(records)));
             committedBefore = Map.copyOf(committed);
@@ -88,7 +89,7 @@ class BackupUnderLoadTest {
             target.kill(3);
             Restore restore = new Restore(client, folder.resolve("backups"), Restore.Options.DEFAULT);
             restore.apply(restore.plan(), bytes -> {}, warning -> {});
-            // It gets everything from the others, and then one of these is gone.
+            // Node 3 catches up from the others, and then one of those is killed.
             target.restart(3, DEADLINE, ready -> {});
             await().atMost(DEADLINE).until(() -> hasAllReplicas(client, WRITTEN) && hasAllReplicas(client, COMPACTED));
             target.kill(1);
@@ -144,7 +145,7 @@ class BackupUnderLoadTest {
                                         new TopicPartition(WRITTEN, written.partition()),
                                         p -> new ConcurrentHashMap<>())
                                 .put(written.offset(), value));
-                if (i % TOGETHER == 0) {
+                if (i % MAX_IN_FLIGHT == 0) {
                     sent.join();
                 }
             }
@@ -178,9 +179,9 @@ class BackupUnderLoadTest {
                 producer.send(COMPACTED, "key " + (i < 500 ? i % 7 : i), "value " + i);
             }
         }
-        CompactionReport asked = client.admin().compactNow(COMPACTED).join();
+        CompactionReport requested = client.admin().compactNow(COMPACTED).join();
         await().atMost(DEADLINE)
-                .until(() -> client.admin().compactNow(COMPACTED).join().reaches(asked));
+                .until(() -> client.admin().compactNow(COMPACTED).join().reaches(requested));
         Map<Long, String> left = read(client, COMPACTED).get(new TopicPartition(COMPACTED, 0));
         assertThat(left).hasSize(507);
         return left;

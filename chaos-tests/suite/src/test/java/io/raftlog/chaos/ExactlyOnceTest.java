@@ -35,8 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A group whose nodes and members are killed, and whose members are replaced while they are suspended: its output is as
- * if nothing had happened.
+ * Kills nodes and members of a group, and suspends members until they are replaced. The output must be exactly once.
  */
 @LongRunning("a soak with random kills; ScenarioTest checks transactions in CI")
 class ExactlyOnceTest {
@@ -72,17 +71,17 @@ class ExactlyOnceTest {
             await().atMost(DEADLINE)
                     .ignoreExceptions()
                     .until(() -> members(client).size() == MEMBERS);
-            AtomicBoolean over = new AtomicBoolean();
-            Thread writer = new Thread(() -> write(client, over), "writer");
+            AtomicBoolean stopped = new AtomicBoolean();
+            Thread writer = new Thread(() -> write(client, stopped), "writer");
             writer.start();
             injectFaults(cluster, client);
-            over.set(true);
+            stopped.set(true);
             writer.join();
 
             await().atMost(DEADLINE)
                     .until(() -> lag(client) == 0
                             && client.admin().listTransactions().join().isEmpty());
-            assertThat(members).as(this::said).allMatch(Process::isAlive);
+            assertThat(members).as(this::memberOutput).allMatch(Process::isAlive);
             for (int partition = 0; partition < PARTITIONS; partition++) {
                 List<Long> numbers = read(client, SummingMember.NUMBERS, partition).stream()
                         .map(Long::valueOf)
@@ -99,7 +98,7 @@ class ExactlyOnceTest {
     }
 
     /** What the members have printed. */
-    private String said() {
+    private String memberOutput() {
         try (Stream<Path> files = Files.list(directory)) {
             StringBuilder all = new StringBuilder();
             for (Path file : files.filter(Files::isRegularFile).toList()) {
@@ -124,10 +123,10 @@ class ExactlyOnceTest {
                 .start();
     }
 
-    private static void write(RaftlogClient client, AtomicBoolean over) {
+    private static void write(RaftlogClient client, AtomicBoolean stopped) {
         try (Producer<String, String> producer =
                 client.producer(Serdes.string(), Serdes.string()).build()) {
-            for (long number = 1; !over.get(); number++) {
+            for (long number = 1; !stopped.get(); number++) {
                 // Without a key, the records of a partition are processed in their order.
                 producer.send(ProducerRecord.<String, String>of(SummingMember.NUMBERS, Long.toString(number))
                         .withPartition((int) (number % PARTITIONS)));
@@ -141,7 +140,7 @@ class ExactlyOnceTest {
     private void injectFaults(LocalCluster cluster, RaftlogClient client) throws Exception {
         long end = System.nanoTime() + Duration.ofSeconds(SECONDS).toNanos();
         int first = random.nextInt(3);
-        // Each kind at least once, however long one takes.
+        // Each kind of fault runs at least once, however long that takes.
         for (int fault = first; fault < first + 3 || System.nanoTime() - end < 0; fault++) {
             pause(500 + random.nextInt(2_000));
             switch (fault % 3) {
@@ -161,7 +160,7 @@ class ExactlyOnceTest {
         }
     }
 
-    /** It resumes in the middle of a transaction, whose offsets are of partitions that others have by then. */
+    /** The member resumes within a transaction whose offsets belong to partitions that were reassigned. */
     private static void suspendUntilReplaced(RaftlogClient client, Process member) throws Exception {
         String clientId = SummingMember.clientId(member.toHandle());
         ConditionFactory soon =
@@ -169,7 +168,7 @@ class ExactlyOnceTest {
         soon.until(() -> {
             boolean writes = hasOpenTransaction(client, clientId);
             signal(writes ? "STOP" : "CONT", member);
-            // It may have ended just before.
+            // The transaction may have ended just before the signal.
             return writes && hasOpenTransaction(client, clientId);
         });
         soon.until(() -> {

@@ -33,10 +33,10 @@ import org.junit.jupiter.api.io.TempDir;
  * Three node processes whose Raft election timeout is ten minutes, so that only failover elections can replace a
  * leader.
  */
-@Slow("processes that are killed, and elections that are waited for")
+@Slow("kills node processes and waits for elections")
 class FailureDetectionTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
-    private static final Map<String, String> RAFT_WAITS =
+    private static final Map<String, String> LONG_ELECTION_TIMEOUT =
             Map.of("election.timeout.ms", Long.toString(Duration.ofMinutes(10).toMillis()));
     private static final int PARTITIONS = 6;
 
@@ -58,10 +58,10 @@ class FailureDetectionTest {
                 .join();
         // A replica without any entry has no vote.
         writeToAll();
-        await().atMost(DEADLINE).until(this::allFollowersHaveEverything);
+        await().atMost(DEADLINE).until(this::allFollowersHaveCaughtUp);
         client.close();
         cluster.stop();
-        cluster.configure(RAFT_WAITS);
+        cluster.configure(LONG_ELECTION_TIMEOUT);
         cluster.start();
         client = RaftlogClient.connect(cluster.bootstrapServers());
         writeToAll();
@@ -74,7 +74,7 @@ class FailureDetectionTest {
     }
 
     @Test
-    void whatAKilledNodeLedIsLedByOthersWhoSayWhy() throws Exception {
+    void thePartitionsOfAKilledNodeFailOverAndItsPeersReportWhy() throws Exception {
         int victim = leaders().get(0);
 
         cluster.kill(victim);
@@ -102,7 +102,7 @@ class FailureDetectionTest {
 
     @LongRunning("starts a cluster twice; the kill of a partition leader runs in CI")
     @Test
-    void whatAPausedNodeLedIsLedByOthersAndItAcceptsThatWhenItGoesOn() throws Exception {
+    void thePartitionsOfAPausedNodeFailOverAndItRejoinsWhenResumed() throws Exception {
         int victim = leaders().get(0);
 
         cluster.pause(victim);
@@ -131,7 +131,7 @@ class FailureDetectionTest {
         }
     }
 
-    private boolean allFollowersHaveEverything() {
+    private boolean allFollowersHaveCaughtUp() {
         return description().partitions().stream()
                 .allMatch(partition -> partition
                         .leaderStatus()
@@ -141,7 +141,7 @@ class FailureDetectionTest {
                         .isPresent());
     }
 
-    /** By partition; 0 where there is none. */
+    /** The leader of each partition; 0 if it has none. */
     private List<Integer> leaders() {
         return description().partitions().stream()
                 .map(partition -> partition

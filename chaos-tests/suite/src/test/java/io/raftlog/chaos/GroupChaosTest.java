@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Members of a group come and go while node processes are killed: every record is delivered, none is left out, and no
+ * Members of a group join and leave while node processes are killed: every record is delivered, none is skipped, and no
  * committed offset goes back.
  */
 @LongRunning("a soak with random kills; ScenarioTest checks groups in CI")
@@ -52,7 +52,7 @@ class GroupChaosTest {
     private static LocalCluster cluster;
 
     private final GroupWitness witness = new GroupWitness();
-    private final CountDownLatch over = new CountDownLatch(1);
+    private final CountDownLatch stop = new CountDownLatch(1);
 
     @BeforeAll
     static void startCluster() {
@@ -88,7 +88,7 @@ class GroupChaosTest {
             assertThat(writer.isAlive()).as("still writing").isFalse();
 
             await().atMost(DEADLINE).until(() -> witness.distinct() == RECORDS && lag(client) == 0);
-            over.countDown();
+            stop.countDown();
             for (Thread thread : threads) {
                 thread.join(DEADLINE.toMillis());
             }
@@ -104,7 +104,7 @@ class GroupChaosTest {
                     try {
                         task.run();
                     } catch (RuntimeException | AssertionError e) {
-                        witness.fault(name + ": " + e);
+                        witness.violation(name + ": " + e);
                     }
                 },
                 name);
@@ -113,9 +113,9 @@ class GroupChaosTest {
         return thread;
     }
 
-    private boolean isOver(long millis) {
+    private boolean awaitStop(long millis) {
         try {
-            return over.await(millis, TimeUnit.MILLISECONDS);
+            return stop.await(millis, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return true;
@@ -126,11 +126,11 @@ class GroupChaosTest {
         try (Producer<String, String> producer =
                 client.producer(Serdes.string(), Serdes.string()).build()) {
             int slices = SECONDS * 20;
-            for (int slice = 0; slice < slices && !isOver(50); slice++) {
+            for (int slice = 0; slice < slices && !awaitStop(50); slice++) {
                 for (long i = (long) RECORDS * slice / slices; i < (long) RECORDS * (slice + 1) / slices; i++) {
                     producer.send(TOPIC, "k" + i, "v" + i).whenComplete((record, thrown) -> {
                         if (thrown != null) {
-                            witness.fault("not written: " + thrown);
+                            witness.violation("not written: " + thrown);
                         }
                     });
                 }
@@ -138,17 +138,17 @@ class GroupChaosTest {
         }
     }
 
-    /** One member after the other, each for a few seconds; the last for as long as it takes. */
+    /** Runs one member after the other, each for a few seconds. The last one runs until the test ends. */
     private void churn(RaftlogClient client, int number) {
         Random random = new Random(SEED + number);
         long end = System.nanoTime() + Duration.ofSeconds(SECONDS).toNanos();
-        for (int life = 0; !isOver(0); life++) {
+        for (int incarnation = 0; !awaitStop(0); incarnation++) {
             boolean last = System.nanoTime() - end >= 0;
             long until = last
                     ? Long.MAX_VALUE
                     : System.nanoTime()
                             + Duration.ofMillis(500 + random.nextInt(4_000)).toNanos();
-            member(client, "member-" + number + "." + life, until);
+            member(client, "member-" + number + "." + incarnation, until);
         }
     }
 
@@ -177,7 +177,7 @@ class GroupChaosTest {
                 .commitEvery(Duration.ofMillis(200))
                 .onRebalance(listener)
                 .build()) {
-            while (!isOver(0) && untilNanos - System.nanoTime() > 0) {
+            while (!awaitStop(0) && untilNanos - System.nanoTime() > 0) {
                 poll(consumer, name, ownerships);
             }
         }
@@ -189,7 +189,7 @@ class GroupChaosTest {
             for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(100))) {
                 GroupWitness.Ownership ownership = ownerships.get(record.topicPartition());
                 if (ownership == null) {
-                    witness.fault(name + " got " + record + ", which it has not");
+                    witness.violation(name + " got " + record + ", from a partition that it does not own");
                 } else {
                     witness.delivered(ownership, name, record);
                 }
@@ -201,16 +201,16 @@ class GroupChaosTest {
         }
     }
 
-    /** How far the group says that it is. */
+    /** Polls the committed offsets of the group. */
     private void watch(RaftlogClient client) {
-        while (!isOver(100)) {
+        while (!awaitStop(100)) {
             try {
                 for (GroupLag.Partition each :
                         client.admin().groupLag(GROUP).join().partitions()) {
                     each.committed().ifPresent(offset -> witness.committed(each.partition(), offset));
                 }
             } catch (CompletionException e) {
-                // No coordinator now, or no group yet.
+                // There is no coordinator at the moment, or no group yet.
             }
         }
     }
@@ -226,10 +226,10 @@ class GroupChaosTest {
     private void killNodes() {
         Random random = new Random(SEED);
         long end = System.nanoTime() + Duration.ofSeconds(SECONDS).toNanos();
-        while (end - System.nanoTime() > 0 && !isOver(1_000 + random.nextInt(2_000))) {
+        while (end - System.nanoTime() > 0 && !awaitStop(1_000 + random.nextInt(2_000))) {
             int victim = 1 + random.nextInt(3);
             cluster.kill(victim);
-            isOver(random.nextInt(2_000));
+            awaitStop(random.nextInt(2_000));
             cluster.restart(victim, DEADLINE, ready -> {});
         }
     }

@@ -11,20 +11,19 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Sees every record that a member of a group gets and every offset that the group has committed, and notes what must not
- * be.
+ * Observes all deliveries and committed offsets of a group, and collects violations.
  *
  * <p>Thread-safe.
  */
 final class GroupWitness {
-    /** What one member reads of one partition, from its assignment to its end. */
+    /** What one member reads of one partition, from assignment to revocation. */
     static final class Ownership {
         private long next = -1;
     }
 
     private final Map<TopicPartition, BitSet> delivered = new HashMap<>();
     private final Map<TopicPartition, Long> committed = new HashMap<>();
-    private final Queue<String> faults = new ConcurrentLinkedQueue<>();
+    private final Queue<String> violations = new ConcurrentLinkedQueue<>();
     private long deliveries;
     private long distinct;
 
@@ -36,10 +35,10 @@ final class GroupWitness {
         BitSet seen = delivered.computeIfAbsent(record.topicPartition(), first -> new BitSet());
         int offset = (int) record.offset();
         if (ownership.next >= 0 && offset != ownership.next) {
-            faults.add(member + " got " + record + " after " + (ownership.next - 1));
+            violations.add(member + " got " + record + " after " + (ownership.next - 1));
         }
         if (ownership.next < 0 && seen.nextClearBit(0) < offset) {
-            faults.add(member + " began at " + record + ", but no member got " + seen.nextClearBit(0));
+            violations.add(member + " began at " + record + ", but no member got " + seen.nextClearBit(0));
         }
         ownership.next = offset + 1L;
         deliveries++;
@@ -49,15 +48,15 @@ final class GroupWitness {
         }
     }
 
-    /** The group says how far it is: never back, never further than was delivered. */
+    /** A committed offset must never decrease, nor pass a record that was not delivered. */
     synchronized void committed(TopicPartition partition, long offset) {
         long before = committed.getOrDefault(partition, 0L);
         if (offset < before) {
-            faults.add(partition + " went back from " + before + " to " + offset);
+            violations.add(partition + " went back from " + before + " to " + offset);
         }
         BitSet seen = delivered.computeIfAbsent(partition, first -> new BitSet());
         if (seen.nextClearBit(0) < offset) {
-            faults.add(partition + " is committed to " + offset + ", but no member got " + seen.nextClearBit(0));
+            violations.add(partition + " is committed to " + offset + ", but no member got " + seen.nextClearBit(0));
         }
         committed.put(partition, offset);
     }
@@ -70,11 +69,11 @@ final class GroupWitness {
         return distinct + " records, " + deliveries + " deliveries";
     }
 
-    void fault(String what) {
-        faults.add(what);
+    void violation(String what) {
+        violations.add(what);
     }
 
     void verify() {
-        assertThat(faults).isEmpty();
+        assertThat(violations).isEmpty();
     }
 }

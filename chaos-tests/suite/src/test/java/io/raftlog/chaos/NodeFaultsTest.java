@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Three node processes, and what a user's records go through when they are killed, paused and restarted. */
+/** Records survive when the three node processes are killed, paused and restarted. */
 @LongRunning("a soak that kills, pauses and restarts every node; ScenarioTest has these faults in CI")
 class NodeFaultsTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
@@ -52,7 +52,7 @@ class NodeFaultsTest {
 
     @BeforeAll
     static void startCluster() {
-        // So that a node which came back is given its leaderships in seconds instead of a minute.
+        // A restarted node then regains its leaderships in seconds instead of a minute.
         cluster = LocalCluster.create(
                 directory.resolve("cluster"),
                 LocalCluster.Layout.DEFAULT
@@ -125,30 +125,30 @@ class NodeFaultsTest {
     }
 
     @Test
-    void withAMajorityGoneNothingIsAcknowledgedAndNothingAcknowledgedIsLost() throws Exception {
+    void withoutAMajorityNothingIsAcknowledgedAndNothingAcknowledgedIsLost() throws Exception {
         int records = 500;
         produce(records);
         cluster.kill(1);
         cluster.kill(3);
 
         String late = "late";
-        boolean cannotHaveHappened;
+        boolean refused;
         try (Producer<String, String> producer = producer(Duration.ofSeconds(4))) {
             RaftlogException failure = failureOf(producer.send(topic, late, late));
-            cannotHaveHappened = failure instanceof RefusedException;
+            refused = failure instanceof RefusedException;
         }
         cluster.start();
 
         Map<String, List<String>> consumed = consumeByKey(records);
         List<String> lateRecords = consumed.remove(late);
         assertThat(consumed).isEqualTo(sentByKey(records));
-        if (cannotHaveHappened) {
+        if (refused) {
             assertThat(lateRecords).isNull();
         }
     }
 
     @Test
-    void aTopicThatBeganWithoutANodeGoesOnWithItWhenAnotherOneFails() throws Exception {
+    void aTopicCreatedWhileANodeIsDownSurvivesTheLossOfAnotherNode() throws Exception {
         int records = 500;
         cluster.kill(3);
         topic = topic + "-late";
@@ -164,7 +164,7 @@ class NodeFaultsTest {
     }
 
     @Test
-    void aPausedLeaderIsReplacedAndWhatItSaysLaterChangesNothing() throws Exception {
+    void aPausedLeaderIsReplacedAndDoesNoHarmWhenResumed() throws Exception {
         int records = 3_000;
         int leader = description()
                 .partitions()
@@ -250,7 +250,7 @@ class NodeFaultsTest {
         return sent;
     }
 
-    /** Everything in the topic, up to its end; at least {@code records}. */
+    /** Reads the topic to its end, and at least {@code records} records. */
     private Map<String, List<String>> consumeByKey(int records) {
         var consumed = new HashMap<String, List<String>>();
         int count = 0;

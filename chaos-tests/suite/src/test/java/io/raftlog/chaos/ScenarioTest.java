@@ -31,9 +31,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three node processes, clients at work, a leader that something goes wrong with, and once that is over perhaps again:
- * afterwards the history of what the clients saw is judged. What is sent and what is done follow from a seed; which
- * node is hit is seen when its time has come.
+ * Runs {@code verify} with fixed sequences of faults against the leader of a partition. A seed determines the records
+ * and the faults. The target node is chosen when the fault starts.
  */
 @Slow("a cluster for each scenario")
 class ScenarioTest {
@@ -52,13 +51,13 @@ class ScenarioTest {
 
     @Test
     void leadersAreKilledThenPausedThenCutOff() throws Exception {
-        assertHolds(fault(FaultKind.KILL, 1), fault(FaultKind.PAUSE, 5), fault(FaultKind.CUT, 6));
+        assertValid(fault(FaultKind.KILL, 1), fault(FaultKind.PAUSE, 5), fault(FaultKind.CUT, 6));
     }
 
     /** The leader of the metadata coordinates all groups. */
     @Test
     void aLeaderAndTheCoordinatorAreKilledUnderKafkasOwnClients() throws Exception {
-        assertHolds(
+        assertValid(
                 LAYOUT,
                 cluster -> Testbed.of(cluster, SEED),
                 cluster -> new KafkaLibrary(cluster.kafkaServers(), "consumer"),
@@ -68,16 +67,16 @@ class ScenarioTest {
 
     @LongRunning("about a minute")
     @Test
-    void leadersAreCutOffBothWaysThenOneWayThenTheirLinksComeAndGo() throws Exception {
-        assertHolds(fault(FaultKind.CUT, 6), fault(FaultKind.ONE_WAY, 6), fault(FaultKind.FLAP, 6));
+    void leadersAreCutOffBothWaysThenOneWayThenTheirLinksFlap() throws Exception {
+        assertValid(fault(FaultKind.CUT, 6), fault(FaultKind.ONE_WAY, 6), fault(FaultKind.FLAP, 6));
     }
 
     @LongRunning("about a minute")
     @Test
-    void aLeaderStandsStillAndIsCutOffWhenItGoesOn() throws Exception {
+    void aPausedLeaderIsCutOffWhenItResumes() throws Exception {
         var cut = new Overlap(FaultKind.CUT, Duration.ofSeconds(2), Duration.ofSeconds(2), true, SEED);
 
-        VerifyResult result = assertHolds(fault(FaultKind.PAUSE, 4).overlappedBy(cut));
+        VerifyResult result = assertValid(fault(FaultKind.PAUSE, 4).overlappedBy(cut));
 
         VerifyResult.FaultResult pause = result.timeline().get(0);
         assertThat(result.timeline().get(1).at()).isBetween(pause.at(), pause.at() + pause.lasted());
@@ -88,7 +87,7 @@ class ScenarioTest {
     void aReplicaOfALeaderMovesAndTheLeaderIsKilledMeanwhile() throws Exception {
         var kill = new Overlap(FaultKind.KILL, Duration.ofMillis(300), Duration.ZERO, true, SEED);
 
-        assertHolds(
+        assertValid(
                 LAYOUT.withNodes(4),
                 cluster -> Testbed.of(cluster, SEED),
                 fault(FaultKind.MOVE, 2).overlappedBy(kill));
@@ -96,10 +95,10 @@ class ScenarioTest {
 
     @LongRunning("about a minute")
     @Test
-    void theDiskOfALeaderFailsAForceFillsUpAndLosesPower() throws Exception {
+    void theDiskOfALeaderFailsAnFsyncFillsUpAndLosesPower() throws Exception {
         assumeAvailable(FaultKind.FSYNC, FaultKind.DISK_FULL, FaultKind.POWER);
 
-        assertHolds(
+        assertValid(
                 LAYOUT,
                 cluster -> Testbed.withDisks(cluster, SEED, folder.resolve("disks"), NodeCables.NONE),
                 fault(FaultKind.FSYNC, 2),
@@ -113,7 +112,7 @@ class ScenarioTest {
         assumeAvailable(FaultKind.UNPLUG);
         NodeCables cables = NodeCables.create(LAYOUT.nodes());
 
-        assertHolds(
+        assertValid(
                 LAYOUT.withPlaces(cables.places()),
                 cluster -> Testbed.withCables(cluster, SEED, cables),
                 fault(FaultKind.UNPLUG, 6));
@@ -124,7 +123,7 @@ class ScenarioTest {
     void theClockOfALeaderJumpsAheadAndBack() throws Exception {
         assumeAvailable(FaultKind.CLOCK);
 
-        assertHolds(
+        assertValid(
                 LAYOUT,
                 cluster -> {
                     Testbed testbed = Testbed.of(cluster, SEED);
@@ -148,17 +147,17 @@ class ScenarioTest {
         return new PlannedFault(kind, target, ACKS_BEFORE, Duration.ZERO, Duration.ofSeconds(seconds), SEED);
     }
 
-    private VerifyResult assertHolds(PlannedFault... faults) throws IOException, InterruptedException {
-        return assertHolds(LAYOUT, cluster -> Testbed.of(cluster, SEED), faults);
+    private VerifyResult assertValid(PlannedFault... faults) throws IOException, InterruptedException {
+        return assertValid(LAYOUT, cluster -> Testbed.of(cluster, SEED), faults);
     }
 
-    private VerifyResult assertHolds(
+    private VerifyResult assertValid(
             LocalCluster.Layout layout, Function<LocalCluster, Testbed> testbedOf, PlannedFault... faults)
             throws IOException, InterruptedException {
-        return assertHolds(layout, testbedOf, cluster -> new RaftlogLibrary(cluster.clientConfig()), faults);
+        return assertValid(layout, testbedOf, cluster -> new RaftlogLibrary(cluster.clientConfig()), faults);
     }
 
-    private VerifyResult assertHolds(
+    private VerifyResult assertValid(
             LocalCluster.Layout layout,
             Function<LocalCluster, Testbed> testbedOf,
             Function<LocalCluster, ClientLibrary> clientsOf,

@@ -15,8 +15,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A program for {@link ExactlyOnceTest}: copies numbers, each with the sum of all up to it in its partition. The sums are
- * kept nowhere but in the copies, so a copy that is missing, doubled or not visible in time makes all later ones wrong.
+ * A program for {@link ExactlyOnceTest}: copies numbers, each with the sum of all up to it in its partition. The sums
+ * are stored only in the copies, so a copy that is missing, duplicated or not visible in time makes all later ones
+ * wrong.
  */
 final class SummingMember {
     static final String NUMBERS = "numbers";
@@ -67,12 +68,12 @@ final class SummingMember {
         }
     }
 
-    /** What the group calls the member in this process. */
+    /** The client id of the member in this process. */
     static String clientId(ProcessHandle process) {
         return "summing-" + process.pid();
     }
 
-    /** That of the last copy; 0 if there is none. */
+    /** The sum in the last copy; 0 if there is none. */
     private static long lastSum(RaftlogClient client, int partition) {
         TopicPartition copies = new TopicPartition(SUMS, partition);
         long last = 0;

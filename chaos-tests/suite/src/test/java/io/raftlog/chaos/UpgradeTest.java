@@ -123,7 +123,7 @@ class UpgradeTest {
         }
     }
 
-    /** The classes of this one, told that there is one level less. */
+    /** A distribution with the classes of this build, limited to the previous cluster level. */
     private static Path distributionOfTheVersionBefore(Path directory) throws IOException {
         Files.createDirectories(directory.resolve("lib"));
         Files.createDirectories(directory.resolve("conf"));

@@ -31,20 +31,20 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three node processes whose clocks jump by more than a topic keeps its records. */
+/** Three node processes whose clocks jump by more than a topic's retention time. */
 @LongRunning("a cluster whose clocks jump, which takes a C compiler")
 class WrongClocksTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
-    private static final Duration KEPT_FOR = Duration.ofDays(7);
-    private static final Duration AHEAD = KEPT_FOR.plusDays(3);
+    private static final Duration RETENTION = Duration.ofDays(7);
+    private static final Duration AHEAD = RETENTION.plusDays(3);
     private static final Duration BACK = AHEAD.negated();
     private static final List<Integer> NODES = List.of(1, 2, 3);
-    /** Long kept. */
+    /** A topic with a long retention time. */
     private static final String LEDGER = "ledger";
-    /** Hardly kept at all: it shows when nodes have looked for old records. */
+    /** A topic with a very short retention time: its deletions show that retention has run. */
     private static final String TICKER = "ticker";
-    /** A look may be under way as a clock jumps, and take the topics in any order. */
-    private static final int LOOKS = 3;
+    /** A retention check may be in progress when a clock jumps, and visits the topics in any order. */
+    private static final int RETENTION_CHECKS = 3;
 
     @TempDir
     private Path folder;
@@ -64,7 +64,7 @@ class WrongClocksTest {
         testbed.installClocks();
         cluster.start();
         client = RaftlogClient.connect(cluster.bootstrapServers());
-        create(LEDGER, KEPT_FOR);
+        create(LEDGER, RETENTION);
         create(TICKER, Duration.ofMillis(100));
         awaitLedByEachNode(LEDGER);
         awaitLedByEachNode(TICKER);
@@ -79,14 +79,14 @@ class WrongClocksTest {
     }
 
     @Test
-    void recordsGrowOldByTheClocksOfMostNodesAndTheOneThatIsWrongSaysSo() {
+    void retentionFollowsTheMajorityOfClocksAndAWrongClockIsReported() {
         write(LEDGER);
 
-        // Not two ahead one after the other: some node might not have heard yet that the first one is right again.
+        // No two forward jumps in a row: a node might not yet know that the first clock is correct again.
         for (ClockJump jump : List.of(new ClockJump(1, AHEAD), new ClockJump(2, BACK), new ClockJump(3, AHEAD))) {
             jump.inject(testbed);
             awaitNodesWithWrongClocks(Set.of(jump.node()));
-            awaitLooks();
+            awaitRetentionChecks();
             assertThat(firstOffsets(LEDGER)).as(jump.description()).containsOnly(0L);
             jump.heal(testbed);
             awaitNodesWithWrongClocks(Set.of());
@@ -108,9 +108,9 @@ class WrongClocksTest {
                         .containsExactlyInAnyOrderElementsOf(nodes));
     }
 
-    /** Each node looks for old records in all that it leads, beginning after this call. */
-    private void awaitLooks() {
-        for (int look = 0; look < LOOKS; look++) {
+    /** Waits until each node has run a complete retention check that began after this call. */
+    private void awaitRetentionChecks() {
+        for (int check = 0; check < RETENTION_CHECKS; check++) {
             write(TICKER);
             await().atMost(DEADLINE)
                     .untilAsserted(() -> assertThat(firstOffsets(TICKER))

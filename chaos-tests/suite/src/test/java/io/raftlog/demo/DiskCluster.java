@@ -20,13 +20,13 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Three node processes, of which some have a disk of their own for their data, and topics that are written, and judged
- * record by record, while something happens to those disks.
+ * Three node processes, some with their own disk. Topics are written during disk faults, and then checked record by
+ * record.
  *
  * <p>Confined to one thread.
  */
 final class DiskCluster implements AutoCloseable {
-    static final Duration PATIENCE = Duration.ofMinutes(3);
+    static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final int PARTITIONS = 3;
     private static final int KEYS = 200;
 
@@ -41,7 +41,7 @@ final class DiskCluster implements AutoCloseable {
                 LocalCluster.Layout.DEFAULT.withFirstPort(firstPort).withConfig(config));
     }
 
-    /** Before the node is started for the first time. */
+    /** Must be called before the node's first start. */
     LoopDisk giveDisk(int node, long bytes) {
         LoopDisk disk = LoopDisk.create(
                 folder.resolve("disk-" + node),
@@ -57,7 +57,7 @@ final class DiskCluster implements AutoCloseable {
 
     void start() {
         try {
-            nodes.start(PATIENCE, ready -> {});
+            nodes.start(TIMEOUT, ready -> {});
         } catch (LocalClusterException e) {
             throw new AssertionError(e.getMessage() + "\n" + String.join("\n", e.advice()), e);
         }
@@ -67,7 +67,7 @@ final class DiskCluster implements AutoCloseable {
         return RaftlogClient.connect(nodes.bootstrapServers());
     }
 
-    /** Records on their way to a topic of their own. */
+    /** Writes records to a new topic in the background. */
     final class Writing implements AutoCloseable {
         private final RaftlogClient client = connect();
         private final GeneratedRecords source;
@@ -80,7 +80,7 @@ final class DiskCluster implements AutoCloseable {
             writer = new DemoWriter(source, name, PARTITIONS);
             client.admin()
                     .createTopic(NewTopic.of(name).withPartitions(PARTITIONS).withReplicationFactor(3))
-                    .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                    .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             thread = new Thread(this::write, "writing " + name);
             thread.start();
         }
@@ -97,33 +97,33 @@ final class DiskCluster implements AutoCloseable {
             return writer.acknowledged();
         }
 
-        /** From here on pauses count. */
+        /** Starts the measurement of pauses. */
         void faultBegins() {
             writer.gaps().killed();
         }
 
-        /** The longest time that a partition went without an acknowledgement since. */
+        /** The longest time that a partition went without an acknowledgement since the fault began. */
         Duration longestPause() {
             return writer.gaps().afterKill().worst();
         }
 
-        /** Waits until so many are acknowledged. */
+        /** Waits until this many records are acknowledged. */
         void awaitAcknowledged(long records) {
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .pollInterval(Duration.ofMillis(5))
                     .until(() -> writer.acknowledged() >= records || !thread.isAlive());
         }
 
-        /** Once everything is acknowledged: reads it all and judges. */
+        /** Waits for the writer, then reads the topic and checks the history. */
         void assertEverythingIsThereOnce() throws Exception {
-            thread.join(PATIENCE.toMillis());
+            thread.join(TIMEOUT.toMillis());
             assertThat(failures).isEmpty();
             assertThat(thread.isAlive()).as("still writing").isFalse();
             assertThat(writer.acknowledged() + writer.failed()).isEqualTo(source.count());
-            judge();
+            checkHistory();
         }
 
-        void judge() throws Exception {
+        void checkHistory() throws Exception {
             writer.history().readBack(new RaftlogLibrary(ClientConfig.of(nodes.bootstrapServers())));
             DemoVerdict verdict = writer.history().verdict();
             assertThat(verdict.examples()).isEmpty();
@@ -140,7 +140,7 @@ final class DiskCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        // Without this, a node that stays behind would keep its disk busy.
+        // A running node would keep its disk busy.
         nodes.stop();
         disks.values().forEach(LoopDisk::close);
         nodes.destroy();

@@ -23,13 +23,15 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One disk of three fills up or fails while records are written: writing goes on, the node says why it does not. */
+/**
+ * One disk of three fills up or fails while records are written: writing continues, and the node reports the problem.
+ */
 @Slow("a cluster on disks that fail")
 class DiskFaultsTest {
     private static final int RECORDS = 60_000;
-    private static final int SICK = 2;
+    private static final int FAULTY_NODE = 2;
     private static final long MIB = 1 << 20;
-    /** One failover; how fast that is, is measured elsewhere. */
+    /** A generous bound for one failover; benchmarks measure its duration. */
     private static final Duration ONE_FAILOVER = Duration.ofSeconds(30);
 
     @TempDir
@@ -39,10 +41,10 @@ class DiskFaultsTest {
     @Test
     void aNodeThatRunsOutOfSpaceStopsAndComesBackOnceThereIsSome() throws Exception {
         assumeTrue(LoopDisk.unavailable().isEmpty(), () -> "no disk to fill: " + LoopDisk.unavailable());
-        // The limit as low as it goes: this node shall meet the end of its disk.
+        // With the lowest limit, the node really runs out of space.
         Map<String, String> config = Map.of("disk.free.min.bytes", "1", "segment.bytes", "1048576");
         try (DiskCluster cluster = new DiskCluster(folder, 22_501, config)) {
-            LoopDisk disk = cluster.giveDisk(SICK, 128 * MIB);
+            LoopDisk disk = cluster.giveDisk(FAULTY_NODE, 128 * MIB);
             cluster.start();
             try (DiskCluster.Writing writing = cluster.new Writing("orders", RECORDS)) {
                 writing.awaitAcknowledged(RECORDS / 10);
@@ -57,12 +59,12 @@ class DiskFaultsTest {
                 assertThat(writing.longestPause()).isLessThan(ONE_FAILOVER);
 
                 disk.fillTo(0);
-                // The ballast buys a start; with nothing left to give up there is none.
+                // The ballast would allow one more start. Without it the node must refuse to start.
                 disk.deleteBallast();
                 disk.fillTo(0);
                 assertThatThrownBy(cluster.nodes::start)
                         .isInstanceOf(LocalClusterException.class)
-                        .hasMessageContaining("node " + SICK)
+                        .hasMessageContaining("node " + FAULTY_NODE)
                         .satisfies(refused -> assertThat(((LocalClusterException) refused).advice())
                                 .anyMatch(line -> line.contains("RL-4010"))
                                 .anyMatch(line -> line.contains("to start")));
@@ -82,11 +84,11 @@ class DiskFaultsTest {
     @Test
     void aNodeShortOfSpaceRefusesNewRecordsButServesAndRecoversByItself() throws Exception {
         assumeTrue(LoopDisk.unavailable().isEmpty(), () -> "no disk to fill: " + LoopDisk.unavailable());
-        // Who takes leadership must not be given it back, however soon.
+        // The balancer runs often, and must not return leaderships to the node that is short of space.
         Map<String, String> config =
                 Map.of("disk.free.min.bytes", Long.toString(64 * MIB), "leader.balance.interval.ms", "100");
         try (DiskCluster cluster = new DiskCluster(folder, 22_601, config)) {
-            LoopDisk disk = cluster.giveDisk(SICK, 256 * MIB);
+            LoopDisk disk = cluster.giveDisk(FAULTY_NODE, 256 * MIB);
             cluster.start();
             try (DiskCluster.Writing writing = cluster.new Writing("orders", RECORDS)) {
                 writing.awaitAcknowledged(RECORDS / 10);
@@ -94,22 +96,21 @@ class DiskFaultsTest {
                 writing.faultBegins();
                 disk.fillTo(60 * MIB);
 
-                await().atMost(DiskCluster.PATIENCE)
+                await().atMost(DiskCluster.TIMEOUT)
                         .until(() -> notices(cluster).stream()
                                 .anyMatch(notice -> notice.code() == ErrorCode.STORAGE_FULL && !notice.over()));
                 writing.assertEverythingIsThereOnce();
                 assertThat(writing.longestPause()).isLessThan(ONE_FAILOVER);
-                assertThat(cluster.nodes.node(SICK).state()).isEqualTo(NodeState.RUNNING);
+                assertThat(cluster.nodes.node(FAULTY_NODE).state()).isEqualTo(NodeState.RUNNING);
 
                 disk.empty();
-                await().atMost(DiskCluster.PATIENCE)
-                        .until(() -> notices(cluster).isEmpty());
+                await().atMost(DiskCluster.TIMEOUT).until(() -> notices(cluster).isEmpty());
             }
         }
     }
 
     @Test
-    void aNodeWhoseDiskFailsAForceStopsAtOnceAndRejoins() throws Exception {
+    void aNodeStopsAfterAFailedFsyncAndRejoins() throws Exception {
         assumeTrue(SystemCallFault.unavailable().isEmpty(), () -> "no call to fail: " + SystemCallFault.unavailable());
         try (DiskCluster cluster = new DiskCluster(folder, 22_701, Map.of())) {
             cluster.start();
@@ -117,8 +118,8 @@ class DiskFaultsTest {
                 writing.awaitAcknowledged(RECORDS / 10);
 
                 writing.faultBegins();
-                long pid = cluster.nodes.node(SICK).pid().orElseThrow();
-                // It fails once: a second try would succeed, and be a lie.
+                long pid = cluster.nodes.node(FAULTY_NODE).pid().orElseThrow();
+                // The fsync fails only once: a retry would succeed although the data may be lost.
                 try (SystemCallFault fault = SystemCallFault.inject(pid, "fdatasync:error=EIO:when=1")) {
                     HaltNote why = awaitHalt(cluster);
                     assertThat(why.code()).isEqualTo(ErrorCode.STORAGE_FAILED);
@@ -136,15 +137,15 @@ class DiskFaultsTest {
     }
 
     private static HaltNote awaitHalt(DiskCluster cluster) {
-        return await().atMost(DiskCluster.PATIENCE)
-                .until(() -> cluster.nodes.node(SICK).halted(), note -> note.isPresent())
+        return await().atMost(DiskCluster.TIMEOUT)
+                .until(() -> cluster.nodes.node(FAULTY_NODE).halted(), note -> note.isPresent())
                 .orElseThrow();
     }
 
-    /** Until no leader finds the node behind. */
+    /** Waits until no follower is behind. */
     private static void awaitCaughtUp(DiskCluster cluster) {
         try (RaftlogClient client = cluster.connect()) {
-            await().atMost(DiskCluster.PATIENCE)
+            await().atMost(DiskCluster.TIMEOUT)
                     .until(() -> client.admin().describeCluster().get(30, TimeUnit.SECONDS).nodes().stream()
                             .flatMap(node -> node.status().stream())
                             .flatMap(status -> status.replicas().stream())
@@ -157,7 +158,7 @@ class DiskFaultsTest {
     private static List<NodeNotice> notices(DiskCluster cluster) throws Exception {
         try (RaftlogClient client = cluster.connect()) {
             return client.admin().describeCluster().get(30, TimeUnit.SECONDS).nodes().stream()
-                    .filter(node -> node.nodeId() == SICK)
+                    .filter(node -> node.nodeId() == FAULTY_NODE)
                     .flatMap(node -> node.status().stream())
                     .flatMap(status -> status.notices().stream())
                     .toList();

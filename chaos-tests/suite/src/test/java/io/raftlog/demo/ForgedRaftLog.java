@@ -14,16 +14,16 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
-/** The open file of a Raft log, to which an entry can be added that no leader would have taken. */
+/** The open file of a Raft log, to which an entry can be added that no leader would have accepted. */
 record ForgedRaftLog(Path group) {
     private static final int HEADER_BYTES = 8;
 
-    /** Also of a node that runs: what it is writing at the moment is left out. */
+    /** The complete entries. The node may be running: a partly written entry is omitted. */
     List<LogEntryProto> entries() throws IOException {
         return read().entries();
     }
 
-    /** @param written all that is in use of the file */
+    /** @param written the used part of the file */
     private record Content(List<LogEntryProto> entries, ByteBuffer written) {}
 
     private Content read() throws IOException {
@@ -55,8 +55,8 @@ record ForgedRaftLog(Path group) {
     }
 
     /**
-     * Adds the last command once more, as the next entry, and one that says that this is committed. Its bytes are where it
-     * says, so nothing is wrong with the files; but the partition has gone on since.
+     * Adds the last command once more, as the next entry, and a metadata entry that commits it. The files stay
+     * consistent, but the command cannot be applied, because the partition has advanced.
      *
      * @return the index of the added entry
      */

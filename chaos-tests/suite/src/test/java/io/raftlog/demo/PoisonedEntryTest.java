@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three node processes, and in the Raft log of a partition, on all their disks, an entry that cannot be applied. */
+/** All three replicas of a partition have a Raft entry that cannot be applied. */
 @LongRunning("a cluster that is restarted several times")
 class PoisonedEntryTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
@@ -56,7 +56,7 @@ class PoisonedEntryTest {
     }
 
     @Test
-    void everyReplicaStopsOnceSaysWhereAndStaysDown() throws Exception {
+    void everyNodeHaltsOnceNamesTheEntryAndStaysDown() throws Exception {
         String partition = writeSome();
         List<ForgedRaftLog> logs = raftLogs(partition);
         await().atMost(DEADLINE).until(() -> allEqual(logs));

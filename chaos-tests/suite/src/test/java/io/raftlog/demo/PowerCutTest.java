@@ -16,10 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The power of all three nodes is cut at one moment, again and again, while records are written. The nodes start again
- * with nothing but what was forced, and everything that was acknowledged is there, once and in order.
+ * The power of all three nodes is cut at the same moment, several times, while records are written. The nodes restart
+ * with only the synced data, and every acknowledged record must be there, once and in order.
  *
- * <p>{@code -Draftlog.power.cuts=20} for more of it, {@code -Draftlog.seed} for the same moments again.
+ * <p>{@code -Draftlog.power.cuts=20} runs more cuts, {@code -Draftlog.seed} repeats their timing.
  */
 @Slow("a cluster that loses power")
 class PowerCutTest {
@@ -59,19 +59,22 @@ class PowerCutTest {
                         cut, CUTS, SEED, before, startMs, writing.acknowledged());
             }
             for (DiskCluster.Writing writing : written) {
-                writing.judge();
+                writing.checkHistory();
                 writing.close();
             }
         }
         assertThat(written).hasSize(CUTS);
     }
 
-    /** @param held the nodes stand still first, as they would; else they meet a disk that is gone, and die of that */
-    private static void cutPower(DiskCluster cluster, boolean held) throws IOException, InterruptedException {
+    /**
+     * @param suspendFirst whether the nodes are suspended first, as in a real power cut; otherwise they halt on disk
+     *     errors
+     */
+    private static void cutPower(DiskCluster cluster, boolean suspendFirst) throws IOException, InterruptedException {
         List<LocalCluster.NodeReport> running = cluster.nodes.nodes().stream()
                 .filter(node -> node.pid().isPresent())
                 .toList();
-        if (held) {
+        if (suspendFirst) {
             List<String> stop = new ArrayList<>(List.of("kill", "-STOP"));
             running.forEach(node -> stop.add(node.pid().orElseThrow().toString()));
             assertThat(new ProcessBuilder(stop).inheritIO().start().waitFor()).isZero();

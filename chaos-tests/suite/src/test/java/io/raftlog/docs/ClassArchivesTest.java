@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts are fast because classes are mapped; where the archives are missing or do not fit, nothing would tell. */
+/** Class data sharing makes starts fast. The JVM silently ignores an archive that is missing or does not match. */
 class ClassArchivesTest {
     private static final long DEADLINE_SECONDS = 60;
     private static final String MAPPED = "source: shared objects file (top)";

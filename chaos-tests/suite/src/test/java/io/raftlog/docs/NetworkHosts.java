@@ -18,17 +18,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Machines named rl1, rl2 and so on, as far as a node can tell: each has a network, processes and files of its own. The
+ * Machines named rl1, rl2 and so on, simulated with network, process and mount namespaces. The
  * folder where commands run has raftlog's archive, with a command that runs what was just built. What is written to
- * {@code /etc}, {@code /opt}, {@code /usr/local} and {@code /var} is in memory, and gone with the machine. Needs root;
- * {@link #unavailable} says what is missing.
+ * {@code /etc}, {@code /opt}, {@code /usr/local} and {@code /var} is in memory, and is lost with the machine. Needs
+ * root; {@link #unavailable} says what is missing.
  *
  * <p>Confined to one thread.
  */
 final class NetworkHosts implements AutoCloseable {
     private static final long DEADLINE_SECONDS = 150;
 
-    /** Ends with its standard input, and all processes of the machine with it. */
+    /** The machine's init process. It exits when its standard input closes, which ends all its processes. */
     private static final String MACHINE = """
             mount -t tmpfs tmpfs "$1"
             for folder in etc opt usr/local var; do
@@ -43,7 +43,7 @@ final class NetworkHosts implements AutoCloseable {
             exec cat
             """;
 
-    /** What systemd does with the unit raftlog, as far as the page needs it. */
+    /** A stand-in for systemd that supports what the page does with the unit raftlog. */
     private static final String SYSTEMCTL = """
             #!/bin/sh
             set -eu
@@ -75,13 +75,13 @@ final class NetworkHosts implements AutoCloseable {
         this.cables = cables;
     }
 
-    /** Why there can be no such machines here; empty if there can. */
+    /** Why such machines cannot be created here; empty if they can. */
     static Optional<String> unavailable() {
         return NodeCables.unavailable()
-                .or(() -> SystemTool.missingFor("making machines", List.of("unshare", "nsenter", "mount")));
+                .or(() -> SystemTool.missingFor("creating machines", List.of("unshare", "nsenter", "mount")));
     }
 
-    /** @param folder for the files that make the machines */
+    /** @param folder for the machines' files */
     static NetworkHosts on(Path folder, int count) throws IOException {
         writeArchive(folder.resolve("raftlog-1"));
         var hosts = new NetworkHosts(folder, NodeCables.create(count));
@@ -132,9 +132,9 @@ final class NetworkHosts implements AutoCloseable {
                 .start();
         machines.put(name, machine);
         addresses.putIfAbsent(name, place(number).host());
-        String said = machine.inputReader().readLine();
-        if (!(name + " is on").equals(said)) {
-            throw new IOException("no machine " + name + ": " + said);
+        String line = machine.inputReader().readLine();
+        if (!(name + " is on").equals(line)) {
+            throw new IOException("no machine " + name + ": " + line);
         }
     }
 
@@ -142,7 +142,7 @@ final class NetworkHosts implements AutoCloseable {
         return Objects.requireNonNull(cables.places().get(number));
     }
 
-    /** To itself, a machine is a loopback address, as on Debian. */
+    /** Writes {@code /etc/hosts}. A machine's own name resolves to a loopback address, as on Debian. */
     private void publishNames() {
         machines.keySet().forEach(machine -> {
             String names = addresses.entrySet().stream()
@@ -152,7 +152,7 @@ final class NetworkHosts implements AutoCloseable {
         });
     }
 
-    /** All that the script printed, on both outputs. Throws if it fails. */
+    /** Returns the standard output and error of the script. Throws if it fails. */
     String run(String machine, String script) {
         try {
             Path printed = Files.createTempFile(folder, machine, ".txt");
@@ -172,7 +172,7 @@ final class NetworkHosts implements AutoCloseable {
             String text = Files.readString(printed, UTF_8);
             if (!ended || process.exitValue() != 0) {
                 throw new AssertionError("on " + machine + ", "
-                        + (ended ? "exit code " + process.exitValue() : "no end") + " of\n" + script + "\n" + text);
+                        + (ended ? "exit code " + process.exitValue() : "timeout") + " of\n" + script + "\n" + text);
             }
             return text;
         } catch (IOException e) {
@@ -191,7 +191,7 @@ final class NetworkHosts implements AutoCloseable {
         return Objects.requireNonNull(addresses.get(machine), machine);
     }
 
-    /** The machine gets another address, and all learn what its name means now. */
+    /** Gives the machine another address, and updates its name on all machines. */
     void move(String machine) {
         String old = address(machine);
         int dot = old.lastIndexOf('.') + 1;
@@ -201,7 +201,7 @@ final class NetworkHosts implements AutoCloseable {
         publishNames();
     }
 
-    /** Ends all processes of the machine, and forgets its files. It starts again as a new one. */
+    /** Ends all processes of the machine, deletes its files, and starts a new machine with its name. */
     void replace(String machine) throws IOException {
         end(process(machine));
         Files.delete(folder.resolve(machine));

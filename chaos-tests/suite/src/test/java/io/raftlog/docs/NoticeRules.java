@@ -15,17 +15,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** NOTICE names what is redistributed: all of it, and nothing else; and texts that must go along do. */
+/** NOTICE lists exactly the redistributed jars, and the distribution has the licence texts that they require. */
 class NoticeRules {
     /** {@code   group: artifact, artifact (a remark)}. */
     private static final Pattern LINE = Pattern.compile("^  [a-z0-9.-]+: (.+)$", Pattern.MULTILINE);
 
-    /** A licence that wants its text to go along, and the lines below it. */
-    private static final Pattern TEXT_GOES_ALONG =
+    /** A licence that requires a copy of its text, and the lines below it. */
+    private static final Pattern LICENCE_WITH_TEXT =
             Pattern.compile("^(BSD|MIT)\\S*\\n((?:  .+\\n)+)", Pattern.MULTILINE);
 
-    /** What such a text says in any case. */
-    private static final Map<String, String> SAYS = Map.of(
+    /** A sentence that every such text contains. */
+    private static final Map<String, String> REQUIRED_SENTENCE = Map.of(
             "BSD",
             "Redistributions in binary form must reproduce the above copyright notice",
             "MIT",
@@ -39,14 +39,14 @@ class NoticeRules {
                     + "|apiguardian-api|surefire-.*");
 
     @Test
-    void everyJarOfTheDistributionIsNamedAndNothingThatIsNotInIt() throws IOException {
+    void exactlyTheJarsOfTheDistributionAreNamed() throws IOException {
         assertThat(named()).isEqualTo(redistributed());
     }
 
     @Test
     void everyJarUnderBsdOrMitHasItsTextAndTheCopyright() throws IOException {
         Map<String, String> licences = new TreeMap<>();
-        TEXT_GOES_ALONG
+        LICENCE_WITH_TEXT
                 .matcher(Repository.read("NOTICE"))
                 .results()
                 .forEach(found -> artifacts(found.group(2)).forEach(jar -> licences.put(jar, found.group(1))));
@@ -54,7 +54,7 @@ class NoticeRules {
         assertThat(licences).isNotEmpty();
         for (var jar : licences.entrySet()) {
             assertThat(Repository.read("LICENSES/" + jar.getKey() + ".txt").replaceAll("\\s+", " "))
-                    .contains(SAYS.get(jar.getValue()))
+                    .contains(REQUIRED_SENTENCE.get(jar.getValue()))
                     .containsPattern("Copyright (\\(c\\) )?\\d{4}");
         }
         assertThat(new File(Repository.ROOT.toFile(), "LICENSES").list())

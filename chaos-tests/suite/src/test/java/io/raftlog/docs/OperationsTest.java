@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code docs/operations.md} tells to type is typed, on machines as it describes them. */
+/** Runs the commands of {@code docs/operations.md} on simulated machines. */
 @LongRunning("four nodes on network hosts, which are replaced and removed")
 class OperationsTest {
     /** A block of commands with the machines that it is for, or a comment with what happens to a machine. */
@@ -24,7 +24,7 @@ class OperationsTest {
     private Path folder;
 
     @Test
-    void itsCommandsDoWhatItSays() throws Exception {
+    void theCommandsOfThePageWork() throws Exception {
         assumeTrue(NetworkHosts.unavailable().isEmpty(), () -> "no machines: " + NetworkHosts.unavailable());
         String page = Repository.read("docs/operations.md");
         List<MatchResult> steps = STEP.matcher(page).results().toList();
@@ -32,7 +32,7 @@ class OperationsTest {
         try (NetworkHosts hosts = NetworkHosts.on(folder, 4)) {
             for (MatchResult step : steps) {
                 if (step.group(1) == null) {
-                    happens(hosts, step.group(3), step.group(4), steps);
+                    applyEvent(hosts, step.group(3), step.group(4), steps);
                 } else {
                     for (String machine : step.group(1).split(", ")) {
                         hosts.run(machine, step.group(2));
@@ -51,7 +51,7 @@ class OperationsTest {
         }
     }
 
-    private static void happens(NetworkHosts hosts, String machine, String what, List<MatchResult> steps)
+    private static void applyEvent(NetworkHosts hosts, String machine, String what, List<MatchResult> steps)
             throws Exception {
         switch (what) {
             case "moves" -> hosts.move(machine);

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** What a page names is there, also after a renaming. */
+/** The files, tests and versions that the docs refer to exist. */
 class PageRules {
     private static final Pattern LINK = Pattern.compile("]\\(([^)#:]+)(?:#[^)]*)?\\)");
     private static final Pattern TEST_CLASS = Pattern.compile("`(\\w+(?:Test|Properties|Rules|Bench))\\b");

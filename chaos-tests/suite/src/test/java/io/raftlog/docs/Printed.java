@@ -1,8 +1,8 @@
 package io.raftlog.docs;
 
 /**
- * What a command printed, without what differs from run to run: process ids, ports, times, durations, sizes on disk.
- * Offsets, exit codes, error codes and counts of what was lost stay.
+ * Normalizes the output of a command by masking what differs from run to run: process ids, ports, times, durations,
+ * sizes on disk. Offsets, exit codes, error codes and counts of what was lost stay.
  */
 final class Printed {
     private static final String DURATION = "\\d+m \\d+s|[\\d,]+(\\.\\d+)? m?s\\b";
@@ -18,14 +18,14 @@ final class Printed {
                 .replaceAll("\\d{4}-\\d\\d-\\d\\dT[\\d:]+Z", "DATE")
                 .replaceAll(DURATION, "TIME")
                 .replaceAll("\\b\\d+(\\.\\d+)? [KM]?B\\b", "SIZE")
-                // Chance decides which node it is, and which is first.
+                // The order of the nodes and the metadata leader are random.
                 .replaceAll("node \\d(?= +pid)", "node N")
                 .replaceAll(" +leader of metadata", "")
                 .replaceAll(" {2,}", "  ")
                 .strip();
     }
 
-    /** The same for the demo, which may be about another number of records; zero stays zero. */
+    /** Also masks the counts of the demo, except zeros. */
     static String demoShape(String printed) {
         return shape(printed)
                 .replaceAll(" · [\\d,]+ of them by a retry, recognised and written once", "")
@@ -34,7 +34,7 @@ final class Printed {
                 .replaceAll("\\b[1-9][\\d,]*\\b", "N");
     }
 
-    /** The same for a verification: whatever faults there were, and however much the clients did. */
+    /** Also masks the faults and the counts of a verification. */
     static String verificationShape(String printed) {
         return shape(printed)
                 .replaceAll("(?m)^ +", "")

@@ -28,7 +28,7 @@ class RatisWorkaroundsRules {
         assertThat(named).containsExactlyInAnyOrderElementsOf(classes());
     }
 
-    /** An upgrade has to look at each row again. */
+    /** An upgrade of Ratis must review each row. */
     @Test
     void thePageIsForTheVersionInUse() throws IOException {
         List<String> versions = VERSION.matcher(Repository.read("pom.xml"))

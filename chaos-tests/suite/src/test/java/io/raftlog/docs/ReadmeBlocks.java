@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** The README's fenced blocks, found by what they hold. */
+/** The README's fenced blocks, found by their content. */
 final class ReadmeBlocks {
     private static final Pattern BLOCK =
             Pattern.compile("^```(?:java|text)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
@@ -16,7 +16,7 @@ final class ReadmeBlocks {
 
     private ReadmeBlocks() {}
 
-    /** What is in Java, each block of it. */
+    /** All blocks of Java code. */
     static List<String> java() throws IOException {
         return BLOCK.matcher(Repository.read("README.md"))
                 .results()

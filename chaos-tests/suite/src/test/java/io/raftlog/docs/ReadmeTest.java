@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The README shows what happens. */
+/** Runs the README's examples and compares their output with it. */
 class ReadmeTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
 
@@ -31,7 +31,7 @@ class ReadmeTest {
                 .containsExactly("    ./raftlog demo", "    mvn verify");
     }
 
-    /** The second is a test, run with those of its module. */
+    /** The last file is a test, which runs in its own module. */
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -72,7 +72,7 @@ class ReadmeTest {
                 String line = typed.command().replace("local start", "local start --first-port 22501");
                 String first = Printed.shape(shell.run(line));
                 String shown = Printed.shape(typed.printed());
-                if (!first.equals(shown) && onlyLooks(line)) {
+                if (!first.equals(shown) && isReadOnly(line)) {
                     await().atMost(DEADLINE)
                             .untilAsserted(() ->
                                     assertThat(Printed.shape(shell.run(line))).isEqualTo(shown));
@@ -93,7 +93,7 @@ class ReadmeTest {
         assertThat(Printed.demoShape(printed)).isEqualTo(Printed.demoShape(ReadmeBlocks.demo()));
     }
 
-    /** For a quarter of the time: which faults there are differs anyway. */
+    /** Runs for a quarter of the default duration, because the faults are masked anyway. */
     @Slow("runs verify")
     @Test
     void itsVerificationPrintsWhatItShows() throws Exception {
@@ -106,7 +106,7 @@ class ReadmeTest {
     }
 
     /** Such a command may be repeated until the cluster has settled. */
-    private static boolean onlyLooks(String line) {
+    private static boolean isReadOnly(String line) {
         return line.contains(" describe ") || line.contains(" health");
     }
 }

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.config.ConfigDef;
 import org.junit.jupiter.api.Test;
 
-/** The pages of error codes and of configuration keys say what the code says. */
+/** The pages of error codes and of configuration keys match the code. */
 class ReferenceTest {
     @Test
     void everyErrorCodeIsListedWithWhatItMeans() throws IOException {

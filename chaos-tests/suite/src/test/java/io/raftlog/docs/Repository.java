@@ -34,7 +34,7 @@ public final class Repository {
         return packaged ? Optional.of(ROOT.resolve("tools/target/dist")) : Optional.empty();
     }
 
-    /** The files below a path that contains {@code within}, but for what is built, which changes meanwhile. */
+    /** The files below a path that contains {@code within}, except for build output, which changes while tests run. */
     static List<Path> files(String within, String ending) throws IOException {
         List<Path> files = new ArrayList<>();
         Files.walkFileTree(ROOT, new SimpleFileVisitor<>() {

@@ -20,7 +20,7 @@ final class Shell {
         Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
-    /** All that the line printed, on both outputs, in its order. */
+    /** Returns the standard output and error of the command line, interleaved. */
     String run(String line) throws IOException, InterruptedException {
         Path printed = Files.createTempFile(folder, "printed", ".txt");
         ProcessBuilder builder = new ProcessBuilder("sh", "-c", line)
@@ -37,7 +37,7 @@ final class Shell {
         return Files.readString(printed);
     }
 
-    /** The distribution where Maven has packaged it before these tests, else the classes that they run on. */
+    /** The command that starts the packaged distribution if there is one, else the compiled classes. */
     static String built() {
         Optional<Path> distribution = Repository.distribution();
         if (distribution.isPresent()) {

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Every test runs in some tier: Surefire looks for classes by their names, and says nothing of the others. */
+/** Every test runs in some tier: Surefire selects classes by name, and silently skips the others. */
 class TierRules {
     private static final Pattern INCLUDE = Pattern.compile("<include>\\*\\*/\\*(\\w+\\.java)</include>");
     private static final Pattern EXCLUDE = Pattern.compile("<exclude>(.*\\.java)</exclude>");

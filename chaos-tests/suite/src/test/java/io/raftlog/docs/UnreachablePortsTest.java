@@ -7,7 +7,9 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Mistakes that only show on several machines. Each is named with its setting where people look. */
+/**
+ * Misconfigurations that only show on several machines. The output, the log or the health check must name the cause.
+ */
 @LongRunning("three nodes on network hosts, restarted for each case")
 class UnreachablePortsTest {
     private static final String START = "setsid raftlog server start --config /etc/raftlog/node.properties"
@@ -20,7 +22,7 @@ class UnreachablePortsTest {
     private Path folder;
 
     @Test
-    void nodesSayWhatKeepsThemFromEachOther() throws Exception {
+    void nodesReportWhyTheyCannotReachEachOther() throws Exception {
         assumeTrue(NetworkHosts.unavailable().isEmpty(), () -> "no machines: " + NetworkHosts.unavailable());
         try (NetworkHosts hosts = NetworkHosts.on(folder, 3)) {
             String founders = "rl1,rl2," + hosts.address("rl3");
@@ -31,7 +33,7 @@ class UnreachablePortsTest {
                                 + "raftlog setup --cluster prod --nodes " + founders);
             }
 
-            // Alone, and where no other node reaches it.
+            // A node that listens on an address that no other node can reach.
             hosts.run("rl1", "echo raft.listen=127.0.0.1:9501 >>/etc/raftlog/node.properties\n" + START);
             await(hosts, "rl1", "cat /var/journal", "set raft.listen to an address that the other nodes reach");
             await(hosts, "rl1", "cat /etc/raftlog/logs/node.log", "it listens on 127.0.0.1:9501");

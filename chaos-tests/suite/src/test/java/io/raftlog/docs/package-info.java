@@ -1,4 +1,4 @@
-/** What is written for people, held against what the code does. */
+/** Checks the documentation against the code. */
 @NullMarked
 package io.raftlog.docs;
 

@@ -52,7 +52,7 @@ final class Aliases {
         this.endMs = endMs;
     }
 
-    /** The tree with aliases, with the names of errors, and without what other runs have left behind. */
+    /** The tree with aliases, with the names of errors, and without the topics and groups of other runs. */
     Object apply(Map<String, Object> tree, int exchange) {
         return node("", tree, Map.of(), exchange);
     }

@@ -125,10 +125,10 @@ final class BatchScenarios {
     private static void read(Session s, String topic) {
         s.send(Batches.fetch(s, topic, 0, 0));
         for (long timestamp : new long[] {s.pastMs + s.between(0, 100), -1}) {
-            var asked = new ListOffsetsTopic()
+            var requested = new ListOffsetsTopic()
                     .setName(topic)
                     .setPartitions(List.of(new ListOffsetsPartition().setTimestamp(timestamp)));
-            s.send(new ListOffsetsRequestData().setReplicaId(-1).setTopics(List.of(asked)), 3);
+            s.send(new ListOffsetsRequestData().setReplicaId(-1).setTopics(List.of(requested)), 3);
         }
     }
 

@@ -42,7 +42,7 @@ final class Batches {
 
     /** A fetch without a session that does not wait, for any version. */
     static FetchRequestData fetch(Session s, String topic, int partition, long offset) {
-        var asked = new FetchPartition()
+        var requested = new FetchPartition()
                 .setPartition(partition)
                 .setFetchOffset(offset)
                 .setPartitionMaxBytes(50 << 20);
@@ -50,6 +50,6 @@ final class Batches {
                 .setTopics(List.of(new FetchTopic()
                         .setTopic(topic)
                         .setTopicId(s.topicId(topic))
-                        .setPartitions(List.of(asked))));
+                        .setPartitions(List.of(requested))));
     }
 }

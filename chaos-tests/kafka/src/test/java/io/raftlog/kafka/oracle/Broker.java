@@ -47,7 +47,7 @@ abstract class Broker implements AutoCloseable {
     private static final int TIMEOUT_MS = (int) Connection.TIMEOUT.toMillis();
     private static final byte TOPIC_RESOURCE = 2;
 
-    /** Named like something of another scenario, so that it is left out of listings. */
+    /** Named like a resource of another run, so that it is left out of listings. */
     private static final String OWN_NAME = Session.prefix(0) + "oracle";
 
     final String address;
@@ -108,7 +108,7 @@ abstract class Broker implements AutoCloseable {
                 cluster.restart(1, Duration.ofMinutes(3), ready -> {});
             }
 
-            /** A node has applied a change when it responds, and the comparison holds it to that. */
+            /** A node has applied a change when it responds, and the comparison checks that. */
             @Override
             void awaitMetadata() {}
 
@@ -181,14 +181,15 @@ abstract class Broker implements AutoCloseable {
     }
 
     private boolean isServed(MetadataResponseTopic topic) {
-        var asked = new ListOffsetsTopic().setName(topic.name());
+        var requested = new ListOffsetsTopic().setName(topic.name());
         topic.partitions()
-                .forEach(partition -> asked.partitions()
+                .forEach(partition -> requested
+                        .partitions()
                         .add(new ListOffsetsPartition()
                                 .setPartitionIndex(partition.partitionIndex())
                                 .setTimestamp(-1)));
         ListOffsetsResponseData offsets =
-                send(new ListOffsetsRequestData().setReplicaId(-1).setTopics(List.of(asked)), 7);
+                send(new ListOffsetsRequestData().setReplicaId(-1).setTopics(List.of(requested)), 7);
         return offsets.topics().stream()
                 .flatMap(each -> each.partitions().stream())
                 .allMatch(partition -> partition.errorCode() == 0);

@@ -31,7 +31,7 @@ final class Connection implements AutoCloseable {
 
     private static final String CLIENT_ID = "oracle";
 
-    /** A request, and what became of it. */
+    /** A request and its response. */
     final class Call<R extends ApiMessage> {
         final RequestHeader header;
         final ApiMessage request;
@@ -67,7 +67,7 @@ final class Connection implements AutoCloseable {
     private Socket socket;
     private int correlationId;
 
-    /** @param observer is told of each request that is queued */
+    /** @param observer called for each request that is queued */
     Connection(String address, Consumer<Call<?>> observer) {
         this.address = address;
         this.observer = observer;

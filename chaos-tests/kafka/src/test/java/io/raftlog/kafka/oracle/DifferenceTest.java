@@ -10,7 +10,7 @@ import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicR
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.Test;
 
-/** The comparison overlooks what a broker may choose, and nothing else. */
+/** The comparison ignores what a broker may choose, and nothing else. */
 class DifferenceTest {
     private final Aliases kafka = new Aliases("run1-", "host:1", 1_000, 2_000);
     private final Aliases raftlog = new Aliases("run1-", "host:2", 1_000, 2_000);

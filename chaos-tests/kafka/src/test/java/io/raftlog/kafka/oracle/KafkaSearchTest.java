@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * Searches for new differences with random seeds. It goes on after a difference, and writes the first run of each
+ * Searches for new differences with random seeds. It continues after a difference, and writes the first run of each
  * kind to {@code target/oracle-search}. See {@code docs/testing.md} for its settings.
  */
 @LongRunning("half an hour of random seeds")

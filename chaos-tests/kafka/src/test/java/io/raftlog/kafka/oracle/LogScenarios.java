@@ -34,8 +34,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
- * Reading, offsets, and the order of requests, on a topic of two partitions. Their logs are empty, or have records, a deleted
- * start, transactions, an earlier leader epoch or a predecessor of the same name.
+ * Reading, offsets, and the order of requests, on a topic of two partitions. Their logs are empty, or have records, a
+ * deleted start, transactions, an earlier leader epoch or a predecessor of the same name.
  */
 final class LogScenarios {
     private static final int PARTITIONS = 2;
@@ -45,11 +45,11 @@ final class LogScenarios {
     private final Session s;
     private final String topic;
     /**
-     * Whether the logs may get transactions. Fetches then have no small limits, and no transaction follows an open one: Kafka's
-     * markers are smaller, and it names aborted transactions beyond the records that it returns.
+     * Whether the logs may get transactions. Fetches then have no small limits, and no transaction follows an open one:
+     * Kafka's markers are smaller, and it names aborted transactions beyond the records that it returns.
      */
     private final boolean transactional;
-    /** Those that each partition has had, oldest first. The brokers number them differently. */
+    /** The leader epochs that each partition has had, oldest first. The brokers number them differently. */
     private final List<List<Integer>> epochs = List.of(new ArrayList<>(), new ArrayList<>());
     /** The offsets that each partition would have if no write were refused. */
     private final long[] ends = new long[PARTITIONS];
@@ -71,7 +71,7 @@ final class LogScenarios {
         }
         topic = s.createTopic("log", PARTITIONS, Map.of("cleanup.policy", cleanupPolicy));
         topicId = s.topicId(topic);
-        noteEpochs();
+        recordEpochs();
     }
 
     private static LogScenarios withHistory(Session s) {
@@ -168,7 +168,7 @@ final class LogScenarios {
         LogScenarios log = withHistory(s);
         s.restart();
         s.describe(log.topic);
-        log.noteEpochs();
+        log.recordEpochs();
         for (int i = 0; i < 4; i++) {
             for (int j = 0; j < 4; j++) {
                 s.send(log.offsetForLeaderEpoch());
@@ -179,7 +179,7 @@ final class LogScenarios {
         }
     }
 
-    private void noteEpochs() {
+    private void recordEpochs() {
         for (int partition = 0; partition < PARTITIONS; partition++) {
             epochs.get(partition).add(s.leaderEpoch(topic, partition));
         }
@@ -205,7 +205,7 @@ final class LogScenarios {
         }
     }
 
-    /** Commits one, aborts it, or leaves it open. */
+    /** Writes a transaction, and commits it, aborts it or leaves it open. */
     private void transaction(int partition) {
         String id = s.name("transaction" + transactions++);
         InitProducerIdResponseData producer =
@@ -258,7 +258,7 @@ final class LogScenarios {
         return s.mostly((long) s.between(0, end), -1L, -2L, end + 1L, Long.MAX_VALUE, Long.MIN_VALUE);
     }
 
-    /** One that the partition has had, or none, or one of the future. */
+    /** A past or current leader epoch, no epoch, or a future one. */
     private int epoch(int partition) {
         return s.mostly(s.anyOf(epochs.get(Math.floorMod(partition, PARTITIONS))), NO_EPOCH, FUTURE_EPOCH);
     }
@@ -296,7 +296,7 @@ final class LogScenarios {
         return Batches.produce(s, topic, partition, records);
     }
 
-    /** Names no partition twice: Kafka would drop a batch without a word. */
+    /** Names no partition twice: Kafka would silently drop a batch. */
     private ProduceRequestData produce() {
         var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(s.mostly(30_000, 0, -1));
         Set<List<Object>> named = new LinkedHashSet<>();
@@ -372,29 +372,31 @@ final class LogScenarios {
     private OffsetForLeaderEpochRequestData offsetForLeaderEpoch() {
         var request = new OffsetForLeaderEpochRequestData().setReplicaId(s.mostly(-1, -2, 7));
         for (Named each : s.listOf(s.mostly(1, 0), 2, this::topic)) {
-            var asked = new OffsetForLeaderTopic().setTopic(each.name());
+            var requested = new OffsetForLeaderTopic().setTopic(each.name());
             for (int partition : s.listOf(s.mostly(1, 0), 3, this::partition)) {
-                asked.partitions()
+                requested
+                        .partitions()
                         .add(new OffsetForLeaderPartition()
                                 .setPartition(partition)
                                 .setCurrentLeaderEpoch(currentEpoch(partition))
                                 .setLeaderEpoch(epoch(partition)));
             }
-            request.topics().add(asked);
+            request.topics().add(requested);
         }
         return request;
     }
 
     private DeleteRecordsRequestData deleteRecords() {
         return deleteRecords(s.listOf(s.mostly(1, 0), 2, () -> {
-                    var asked = new DeleteRecordsTopic().setName(topic().name());
+                    var requested = new DeleteRecordsTopic().setName(topic().name());
                     for (int partition : s.listOf(s.mostly(1, 0), 2, this::partition)) {
-                        asked.partitions()
+                        requested
+                                .partitions()
                                 .add(new DeleteRecordsPartition()
                                         .setPartitionIndex(partition)
                                         .setOffset(offset(partition)));
                     }
-                    return asked;
+                    return requested;
                 }))
                 .setTimeoutMs(s.mostly(30_000, 0, -1));
     }

@@ -73,7 +73,7 @@ final class ProducerScenarios {
         for (int step = s.between(4, 14); step > 0; step--) {
             switch (s.between(0, 9)) {
                 case 0 -> producer.describeProducers();
-                case 1 -> producer.goOnAs(producer.id, producer.epoch + 1);
+                case 1 -> producer.continueAs(producer.id, producer.epoch + 1);
                 case 2, 3 -> producer.retry();
                 default -> producer.produce(s.between(0, PARTITIONS - 1));
             }
@@ -89,7 +89,7 @@ final class ProducerScenarios {
         new ProducerScenarios(s, s.name("txn"), true).transactions();
     }
 
-    /** A producer of any kind goes on after a restart, in the middle of its transaction if it has one. */
+    /** A producer of any kind continues after a restart, in the middle of its transaction if it has one. */
     static void afterRestart(Session s) {
         var producer = new ProducerScenarios(s, s.oneIn(4) ? null : s.name("txn"), s.oneIn(2));
         boolean transactional = producer.transactionalId != null;
@@ -198,11 +198,11 @@ final class ProducerScenarios {
             response = s.send(request);
         }
         if (response.errorCode() == 0) {
-            goOnAs(response.producerId(), response.producerEpoch());
+            continueAs(response.producerId(), response.producerEpoch());
         }
     }
 
-    private void goOnAs(long newId, int newEpoch) {
+    private void continueAs(long newId, int newEpoch) {
         id = newId;
         epoch = (short) newEpoch;
         sequences = new int[PARTITIONS];
@@ -299,7 +299,7 @@ final class ProducerScenarios {
             s.send(request.duplicate().setCommitted(s.oneIn(2)), version);
         }
         if (second && response.errorCode() == 0) {
-            goOnAs(response.producerId(), response.producerEpoch());
+            continueAs(response.producerId(), response.producerEpoch());
         }
     }
 

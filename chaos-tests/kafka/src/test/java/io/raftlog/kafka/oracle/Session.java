@@ -120,7 +120,10 @@ final class Session implements AutoCloseable {
         return send(request, version);
     }
 
-    /** For several requests in flight, and for those that wait for each other. All on it are compared. */
+    /**
+     * For several requests in flight, and for those that wait for each other. All requests on this connection are
+     * compared.
+     */
     Connection connection(String name) {
         return connections.computeIfAbsent(name, unused -> new Connection(broker.address, calls::add));
     }

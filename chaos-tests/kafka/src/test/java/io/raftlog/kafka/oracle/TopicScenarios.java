@@ -127,7 +127,7 @@ final class TopicScenarios {
         for (int i = 0; i < 4; i++) {
             s.send(
                     new MetadataRequestData()
-                            .setTopics(s.listOf(1, 3, () -> asked(s)))
+                            .setTopics(s.listOf(1, 3, () -> requestedTopic(s)))
                             .setIncludeClusterAuthorizedOperations(s.oneIn(2))
                             .setIncludeTopicAuthorizedOperations(s.oneIn(2))
                             .setAllowAutoTopicCreation(false),
@@ -149,7 +149,7 @@ final class TopicScenarios {
         s.send(new MetadataRequestData().setTopics(List.of(new MetadataRequestTopic().setName(name(s)))));
     }
 
-    private static MetadataRequestTopic asked(Session s) {
+    private static MetadataRequestTopic requestedTopic(Session s) {
         String name = name(s);
         var byId = new MetadataRequestTopic().setName("").setTopicId(s.topicId(name));
         return s.mostly(new MetadataRequestTopic().setName(name), byId);

@@ -21,7 +21,10 @@ public final class ProduceBugs {
 
     private ProduceBugs() {}
 
-    /** Treats them like producers with sequence numbers: refuses batches while the partition is busy, and takes later ones. */
+    /**
+     * Treats them like producers with sequence numbers: refuses batches while the partition is busy, and accepts later
+     * ones.
+     */
     public static List<CompletableFuture<AppendResult.Appended>> refusedIfBusy(
             ProduceHandler handler, PartitionId id, List<ByteBuffer> batches, AppendOrder order) {
         AtomicLong pending = PENDING_BYTES.computeIfAbsent(id, first -> new AtomicLong());

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 public final class TransactionBugs {
     private TransactionBugs() {}
 
-    /** Takes a marker for written. */
+    /** Reports a marker as written without writing it. */
     public static CompletableFuture<AppendResult> notWritten(LocalPartition partition, TransactionEnd end) {
         return CompletableFuture.completedFuture(new AppendResult.Appended(0, false, 0));
     }

@@ -7,7 +7,7 @@ public final class GroupBugs {
     private GroupBugs() {}
 
     /** Commits offsets of unfinished records. */
-    @SuppressWarnings("NonApiType") // It takes the place of a call of that very class.
+    @SuppressWarnings("NonApiType") // It replaces a call on exactly this class.
     public static boolean nothingInFlight(TreeSet<?> inFlight) {
         return true;
     }

@@ -19,18 +19,18 @@ public final class RaftBugs {
         RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, !wanted);
     }
 
-    /** Does not tell when the flush is over. */
+    /** Reports a flush as complete when it has only begun. */
     public static CompletableFuture<Void> begun(DataFlusher flusher, Runnable flush) {
         flusher.run(flush);
         return CompletableFuture.completedFuture(null);
     }
 
-    /** Leaves it to Ratis, which does not ask twice at one commit index. */
+    /** Relies on Ratis, which confirms its leadership only once per commit index. */
     public static CompletableFuture<Void> unasked(PeerTransport transport, RaftServer.Division division) {
         return CompletableFuture.completedFuture(null);
     }
 
-    /** What Ratis itself does when an entry cannot be applied: it goes on with the next. */
+    /** Skips an entry that cannot be applied, as Ratis itself does. */
     public static void skipped(RatisStateMachine machine, String doing, RatisStateMachine.Callback callback) {
         try {
             callback.run();

@@ -2,11 +2,11 @@ package io.raftlog.raft.transport;
 
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 
-/** Bugs of what nodes say to each other. */
+/** Bugs of the peer transport. */
 public final class TransportBugs {
     private TransportBugs() {}
 
-    /** Believes that Ratis votes once in a term. */
+    /** Assumes that Ratis votes once in a term. */
     public static boolean anyVoteMayBeSent(PeerCalls calls, RequestVoteRequestProto request) {
         return true;
     }

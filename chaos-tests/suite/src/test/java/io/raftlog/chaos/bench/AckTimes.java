@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Arrays;
 
 /**
- * When the partitions of a topic acknowledged: since when each does again after a fault, and its longest gap since then.
+ * Tracks the acknowledgements of each partition: when they resume after a fault, and the longest gap between them.
  *
  * <p>Thread-safe.
  */
@@ -17,7 +17,7 @@ final class AckTimes {
     private long faultNanos;
     private long doneNanos;
 
-    /** All as of {@link System#nanoTime()}; partitions that did not acknowledge yet count from now. */
+    /** All times are values of {@link System#nanoTime()}; partitions that did not acknowledge yet count from now. */
     AckTimes(int partitions, long nowNanos) {
         lastNanos = new long[partitions];
         longestGapNanos = new long[partitions];
@@ -33,7 +33,7 @@ final class AckTimes {
         }
     }
 
-    /** A fault begins; what was before counts no more. The gap that is open now counts. */
+    /** Resets the measurement when a fault begins. The current gap still counts. */
     synchronized void faultBegins(long nowNanos) {
         Arrays.fill(longestGapNanos, 0);
         Arrays.fill(firstAfterFaultNanos, NONE);
@@ -41,7 +41,7 @@ final class AckTimes {
         doneNanos = NONE;
     }
 
-    /** The fault is there: what is sent from now on and acknowledged shows that a partition goes on. */
+    /** The fault is in effect. A partition has resumed once it acknowledges a record that is sent from now on. */
     synchronized void faultDone(long nowNanos) {
         doneNanos = nowNanos;
     }
@@ -55,7 +55,7 @@ final class AckTimes {
         return Duration.ofNanos(firstAfterFaultNanos[partition] - faultNanos);
     }
 
-    /** Between two acknowledgements, since the fault began. */
+    /** The longest time between two acknowledgements since the fault began. */
     synchronized Duration longestGap(int partition) {
         return Duration.ofNanos(longestGapNanos[partition]);
     }

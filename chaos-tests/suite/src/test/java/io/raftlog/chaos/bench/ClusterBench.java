@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Measures raftlog itself, each time on a new cluster: how long writing and commits pause when a node goes, and what
- * groups cost. No part of the tests; {@code docs/testing.md} says how it is run.
+ * Measures raftlog itself, each time on a new cluster: how long writing and commits pause when a node fails, and what
+ * groups cost. It is not run with the tests; {@code docs/testing.md} says how it is run.
  */
 class ClusterBench {
     private static final int PARTITIONS = Integer.getInteger("raftlog.bench.partitions", 6);
@@ -33,9 +33,9 @@ class ClusterBench {
     private static final Duration SETTLE = Duration.ofSeconds(2);
     private static final int MEMBERS = 8;
     private static final int COMMITTERS = 4;
-    private static final Duration COMMITTING = Duration.ofSeconds(10);
+    private static final Duration COMMIT_DURATION = Duration.ofSeconds(10);
     private static final int IDLE_GROUPS = 1_000;
-    private static final Duration LOOKING = Duration.ofSeconds(30);
+    private static final Duration SAMPLE_DURATION = Duration.ofSeconds(30);
 
     @TempDir
     private Path directory;
@@ -55,7 +55,7 @@ class ClusterBench {
         topic = client.admin()
                 .createTopic(NewTopic.of("bench").withPartitions(PARTITIONS).withReplicationFactor(3))
                 .join();
-        await("the preferred leaders").atMost(Duration.ofMinutes(1)).until(this::preferredLead);
+        await("the preferred leaders").atMost(Duration.ofMinutes(1)).until(this::preferredLeadersLead);
     }
 
     @AfterEach
@@ -64,14 +64,16 @@ class ClusterBench {
         cluster.destroy();
     }
 
-    private boolean preferredLead() {
+    private boolean preferredLeadersLead() {
         return client.admin().listTopics().join().stream()
                 .flatMap(each -> each.partitions().stream())
                 .allMatch(partition ->
                         partition.leader().orElse(0) == partition.replicas().get(0));
     }
 
-    /** {@code raftlog.bench.kind}: leader or follower is killed, or pause: a leader's process is stopped for a while. */
+    /**
+     * {@code raftlog.bench.kind}: leader or follower is killed, or pause: a leader's process is stopped for a while.
+     */
     @Test
     void failover() throws Exception {
         var kind = FailoverBench.Kind.valueOf(KIND.toUpperCase(Locale.ROOT));
@@ -82,9 +84,9 @@ class ClusterBench {
                         cluster, client, writers, topic, new FailoverBench.Plan(kind, RUNS, RATE, SETTLE))
                 .run(System.out::println);
 
-        say("all partitions of a node written again", result.runMs());
-        say("each such partition", result.partitionMs());
-        say("longest gap in partitions led elsewhere", result.othersGapMs());
+        print("until all partitions of the node accept writes", result.runMs());
+        print("each such partition", result.partitionMs());
+        print("longest gap in partitions led elsewhere", result.othersGapMs());
     }
 
     @Test
@@ -92,9 +94,9 @@ class ClusterBench {
         CoordinatorBench.Result result =
                 new CoordinatorBench(cluster, client, topic).run(RUNS, SETTLE, System.out::println);
 
-        say("metadata have a leader again", result.leaderMs());
-        say("a commit is acknowledged again", result.commitMs());
-        say("from one to the other", result.coordinatorMs());
+        print("until the metadata has a leader", result.leaderMs());
+        print("until a commit is acknowledged", result.commitMs());
+        print("from the election to the commit", result.coordinatorMs());
     }
 
     @Test
@@ -103,18 +105,18 @@ class ClusterBench {
         RebalanceBench.Result rebalance = new RebalanceBench(client, topic).run(MEMBERS, RATE, RUNS);
         CommitBench commits = new CommitBench(client, topic);
 
-        System.out.println("batched: " + commits.run(COMMITTERS, PARTITIONS, COMMITTING));
-        System.out.println("single: " + commits.run(COMMITTERS, 1, COMMITTING));
+        System.out.println("batched: " + commits.run(COMMITTERS, PARTITIONS, COMMIT_DURATION));
+        System.out.println("single: " + commits.run(COMMITTERS, 1, COMMIT_DURATION));
         rebalance.arrivals().forEach(System.out::println);
-        say("until one more member read all of its own", rebalance.settledMs());
-        say("pause of a partition that moved", rebalance.movedPauseMs());
-        say("longest gap of one that stayed", rebalance.othersGapMs());
+        print("until a new member has read all its partitions", rebalance.settledMs());
+        print("pause of a partition that moved", rebalance.movedPauseMs());
+        print("longest gap of a partition that stayed", rebalance.othersGapMs());
     }
 
     @Test
     void idleGroups() throws Exception {
         IdleGroupsBench.Result result = new IdleGroupsBench(client, topic)
-                .run(IDLE_GROUPS, LOOKING, made -> {})
+                .run(IDLE_GROUPS, SAMPLE_DURATION, made -> {})
                 .orElseThrow();
 
         System.out.printf(
@@ -122,7 +124,7 @@ class ClusterBench {
                 100 * result.without(), 100 * result.with(), result.groups());
     }
 
-    private static void say(String what, Spread ms) {
+    private static void print(String what, Spread ms) {
         System.out.printf(
                 "%s: median %,.0f, p90 %,.0f, worst %,.0f ms of %d%n",
                 what, ms.median(), ms.p90(), ms.worst(), ms.count());

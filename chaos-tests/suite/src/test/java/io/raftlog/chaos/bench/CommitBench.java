@@ -10,8 +10,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * Commits offsets as fast as the group's coordinator answers: some groups of one member each, each with one commit under
- * way.
+ * Commits offsets as fast as the coordinator responds, from several groups with one member and one commit in flight
+ * each.
  */
 public final class CommitBench {
     private final RaftlogClient client;
@@ -23,7 +23,7 @@ public final class CommitBench {
     }
 
     /**
-     * What came out of it.
+     * The result of the benchmark.
      *
      * @param partitionsEach how many offsets one commit has
      */
@@ -35,7 +35,7 @@ public final class CommitBench {
             double commitsPerSecond,
             double offsetsPerSecond) {}
 
-    /** Commits for that long; with {@code partitionsEach} offsets in each commit. */
+    /** Commits for the given duration, with {@code partitionsEach} offsets in each commit. */
     public Result run(int committers, int partitionsEach, Duration duration) {
         ExecutorService threads = Executors.newFixedThreadPool(committers);
         try {

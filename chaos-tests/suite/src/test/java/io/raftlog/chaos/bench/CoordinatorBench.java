@@ -18,14 +18,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kills the node that leads the metadata, and so coordinates all groups, again and again while a member commits, and
- * measures when the metadata have a leader and when a commit is acknowledged again.
+ * Kills the node that leads the metadata, and so coordinates all groups, repeatedly while a member commits, and
+ * measures when the metadata has a leader and when a commit is acknowledged again.
  *
  * <p>Confined to one thread; uses one more for committing.
  */
 public final class CoordinatorBench {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(5);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
     private static final long NONE = 0;
 
     private final LocalCluster cluster;
@@ -45,26 +45,26 @@ public final class CoordinatorBench {
     }
 
     /**
-     * One node less.
+     * The measurements of one kill.
      *
-     * @param leaderMs from the kill until another node says that it leads the metadata
+     * @param leaderMs from the kill until another node leads the metadata
      * @param commitMs from the kill until a commit that was begun after it is acknowledged
      */
     public record Run(int node, double leaderMs, double commitMs) {
-        /** From one to the other; 0 if the commit was acknowledged before it was seen who leads. */
+        /** From the election to the commit; 0 if the commit was acknowledged before the new leader was observed. */
         public double coordinatorMs() {
             return Math.max(0, commitMs - leaderMs);
         }
     }
 
-    /** What came out of it. */
+    /** The result of the benchmark. */
     public record Result(List<Run> runs, Spread leaderMs, Spread commitMs, Spread coordinatorMs) {
         public Result {
             runs = List.copyOf(runs);
         }
     }
 
-    /** @param progress told of each run as it ends */
+    /** @param progress called after each run */
     public Result run(int runs, Duration settle, Consumer<Run> progress) throws InterruptedException, TimeoutException {
         GroupCommitter committer = new GroupCommitter(client, topic, 1);
         Thread thread = new Thread(() -> commit(committer), "coordinator-bench");
@@ -77,7 +77,7 @@ public final class CoordinatorBench {
                 Run run = runOnce(victim);
                 done.add(run);
                 progress.accept(run);
-                cluster.startNode(victim, PATIENCE, ready -> {});
+                cluster.startNode(victim, TIMEOUT, ready -> {});
             }
             awaitHealth();
         } finally {
@@ -100,7 +100,7 @@ public final class CoordinatorBench {
                 committer.commit();
                 acknowledgedNanos = System.nanoTime();
                 begunNanos = begun;
-                LockSupport.parkNanos(LOOK_AGAIN.toNanos());
+                LockSupport.parkNanos(POLL_INTERVAL.toNanos());
             }
         } catch (RuntimeException e) {
             failure.set(e);
@@ -113,7 +113,7 @@ public final class CoordinatorBench {
         long gone = System.nanoTime();
         long led = NONE;
         long committed = NONE;
-        long deadline = killed + PATIENCE.toNanos();
+        long deadline = killed + TIMEOUT.toNanos();
         while (led == NONE || committed == NONE) {
             if (led == NONE && leads(client.admin().describeCluster().join(), victim)) {
                 led = System.nanoTime();
@@ -133,7 +133,7 @@ public final class CoordinatorBench {
 
     /** Returns the node that leads the metadata, when all are ready. */
     private int awaitHealth() throws InterruptedException, TimeoutException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (true) {
             ClusterDescription now = client.admin().describeCluster().join();
             boolean ready = now.nodes().stream()
@@ -151,9 +151,9 @@ public final class CoordinatorBench {
             throw new IllegalStateException("a commit failed: " + failed.getMessage(), failed);
         }
         if (System.nanoTime() - deadline > 0) {
-            throw new TimeoutException("waited " + PATIENCE.toSeconds() + " s for " + what);
+            throw new TimeoutException("waited " + TIMEOUT.toSeconds() + " s for " + what);
         }
-        TimeUnit.NANOSECONDS.sleep(LOOK_AGAIN.toNanos());
+        TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL.toNanos());
     }
 
     private static double millis(long nanos) {

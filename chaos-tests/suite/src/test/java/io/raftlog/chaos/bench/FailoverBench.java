@@ -23,20 +23,20 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes one node of a local cluster after the other away while every partition is written at a steady rate, and measures
- * how long its partitions stay without acknowledgements.
+ * Kills or pauses one node of a local cluster after the other while every partition is written at a steady rate, and
+ * measures how long its partitions stay without acknowledgements.
  *
  * <p>Confined to one thread; uses one more for writing.
  */
 public final class FailoverBench {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(200);
-    /** Leaders that are there, replicas that have caught up: so that one fault begins when the last is over. */
-    private static final int CAUGHT_UP = 16;
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+    /** A fault begins only when all followers are at most this many entries behind. */
+    private static final int MAX_ENTRIES_BEHIND = 16;
 
     private static final int VALUE_BYTES = 100;
 
-    /** What is done to a node. */
+    /** The fault to inject. */
     public enum Kind {
         /** {@code kill -9} of a node that leads. */
         LEADER,
@@ -77,12 +77,12 @@ public final class FailoverBench {
         this.acks = new AckTimes(topic.partitions().size(), System.nanoTime());
     }
 
-    /** @param progress told of each run as it ends */
+    /** @param progress called after each run */
     public FailoverResult run(Consumer<Run> progress) throws InterruptedException, TimeoutException {
         List<Run> runs = new ArrayList<>();
         List<Double> partitions = new ArrayList<>();
         List<Double> others = new ArrayList<>();
-        try (RecordSender producer = writers.sender(PATIENCE, PATIENCE)) {
+        try (RecordSender producer = writers.sender(TIMEOUT, TIMEOUT)) {
             Thread writer = new Thread(() -> write(producer), "failover-writer");
             writer.start();
             try {
@@ -118,11 +118,11 @@ public final class FailoverBench {
             cluster.kill(victim);
         }
         acks.faultDone(System.nanoTime());
-        // Something to acknowledge at once, however seldom the rate comes round.
+        // Send at once, so that a low rate does not delay the measurement.
         IntStream.range(0, leaders.length)
                 .filter(partition -> leaders[partition] == victim)
                 .forEach(partition -> send(producer, partition));
-        await("writing to go on", () -> IntStream.range(0, leaders.length).allMatch(acks::resumed));
+        await("writing to resume", () -> IntStream.range(0, leaders.length).allMatch(acks::resumed));
         List<Double> own = new ArrayList<>();
         double othersGap = 0;
         for (int partition = 0; partition < leaders.length; partition++) {
@@ -138,13 +138,13 @@ public final class FailoverBench {
         if (plan.kind() == Kind.PAUSE) {
             cluster.resume(victim);
         } else {
-            cluster.startNode(victim, PATIENCE, ready -> {});
+            cluster.startNode(victim, TIMEOUT, ready -> {});
         }
         Spread spread = Spread.of(own);
         return new Run(victim, own.size(), spread.median(), spread.worst(), othersGap);
     }
 
-    /** Another one each time, as far as the kind of fault allows. */
+    /** Selects a different node in each run, as far as the kind of fault allows. */
     private int victim(int[] leaders, int run) {
         List<Integer> nodes =
                 IntStream.rangeClosed(1, cluster.addresses().size()).boxed().toList();
@@ -157,7 +157,7 @@ public final class FailoverBench {
         return possible.get(run % possible.size());
     }
 
-    /** Waits until the preferred leader of every partition leads it and has all followers; says who leads. */
+    /** Waits until the preferred leader of every partition leads it and has all followers; returns the leaders. */
     private int[] awaitHealth() throws InterruptedException, TimeoutException {
         int[] leaders = new int[topic.partitions().size()];
         await("the cluster to be healthy", () -> {
@@ -170,27 +170,28 @@ public final class FailoverBench {
                         && leader.writable()
                         && leader.leaderId().orElse(0)
                                 == partition.layout().replicas().get(0)
-                        && leader.followers().stream().allMatch(follower -> follower.entriesBehind() <= CAUGHT_UP);
+                        && leader.followers().stream()
+                                .allMatch(follower -> follower.entriesBehind() <= MAX_ENTRIES_BEHIND);
             });
         });
         return leaders;
     }
 
     private void await(String what, BooleanSupplier condition) throws InterruptedException, TimeoutException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (!condition.getAsBoolean()) {
             Throwable failure = firstFailure.get();
             if (failure != null) {
                 throw new IllegalStateException("a record was not acknowledged: " + failure.getMessage(), failure);
             }
             if (System.nanoTime() - deadline > 0) {
-                throw new TimeoutException("waited " + PATIENCE.toSeconds() + " s for " + what);
+                throw new TimeoutException("waited " + TIMEOUT.toSeconds() + " s for " + what);
             }
-            Thread.sleep(LOOK_AGAIN.toMillis());
+            Thread.sleep(POLL_INTERVAL.toMillis());
         }
     }
 
-    /** To one partition after the other, for as long as the measurement takes. */
+    /** Writes to the partitions in turn until the measurement ends. */
     private void write(RecordSender producer) {
         Pacer pacer = Pacer.ofRate(plan.rate(), System.nanoTime());
         for (long i = 0; writing; i++) {
@@ -211,7 +212,7 @@ public final class FailoverBench {
                 });
     }
 
-    /** To the tenth. */
+    /** Rounded to a tenth of a millisecond. */
     private static double millis(Duration duration) {
         return Math.round(duration.toNanos() / (double) TimeUnit.MILLISECONDS.toNanos(1) * 10) / 10.0;
     }

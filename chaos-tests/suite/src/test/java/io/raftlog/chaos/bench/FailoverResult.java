@@ -4,7 +4,7 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * What came out of taking nodes away again and again.
+ * The result of a {@link FailoverBench}.
  *
  * @param runMs until all partitions that the node led were written again, one value for each run
  * @param partitionMs the same for each such partition
@@ -12,14 +12,14 @@ import java.util.List;
  */
 public record FailoverResult(List<Run> runs, Spread runMs, Spread partitionMs, Spread othersGapMs) {
     /**
-     * @param node that was taken away
+     * @param node that was killed or paused
      * @param led how many partitions it led
      * @param worstMs until the last of them was written again; 0 if it led none
      * @param othersGapMs the longest time without an acknowledgement in a partition that it did not lead
      */
     public record Run(int node, int led, double medianMs, double worstMs, double othersGapMs) {}
 
-    /** Zeros if there is no value. */
+    /** Percentiles of a sample; zeros if it is empty. */
     public record Spread(int count, double median, double p90, double worst) {
         static Spread of(Collection<Double> values) {
             List<Double> sorted = values.stream().sorted().toList();

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * A group of its own with one member, that reads nothing and commits.
+ * A group with one member, which commits offsets without reading.
  *
  * <p>Confined to one thread at a time.
  */
@@ -47,18 +47,18 @@ final class GroupCommitter {
         ends = consumer.endOffsets(offsets.keySet());
     }
 
-    /** Returns when it is acknowledged. Each commit is a little further than the last, as far as there are records. */
+    /** Commits synchronously. Each commit advances the offsets by one, up to the end offsets. */
     void commit() {
         offsets.replaceAll((partition, offset) -> Math.min(offset + 1, ends.getOrDefault(partition, offset)));
         consumer.commitSync(offsets);
     }
 
-    /** The member goes; the group stays, with what it has committed. */
+    /** Closes the member; the group and its offsets remain. */
     void leave() {
         consumer.close();
     }
 
-    /** After {@link #leave}. */
+    /** Deletes the group. Call {@link #leave} first. */
     void delete() {
         client.admin().deleteGroup(group).join();
     }

@@ -16,9 +16,11 @@ import java.util.function.IntConsumer;
 
 /** Measures the cost of groups without members: the CPU time of idle nodes, with and without such groups. */
 public final class IdleGroupsBench {
-    private static final int AT_A_TIME = 16;
-    /** A member that leaves takes back its fetches, and who takes back a thousand calls in ten seconds is cut off. */
-    private static final double MADE_PER_SECOND = 25;
+    private static final int CONCURRENCY = 16;
+    /**
+     * A leaving member cancels its fetches, and a node closes connections with a thousand cancellations in ten seconds.
+     */
+    private static final double GROUPS_PER_SECOND = 25;
 
     private final RaftlogClient client;
     private final Topic topic;
@@ -29,31 +31,31 @@ public final class IdleGroupsBench {
     }
 
     /**
-     * What came out of it.
+     * The result of the benchmark.
      *
      * @param without cores that all nodes together used before there were groups
-     * @param with the same when there were
+     * @param with the same with the groups
      */
     public record Result(int groups, double seconds, double without, double with) {}
 
     /**
      * Empty if the nodes do not run on this machine.
      *
-     * @param duration of each of the two looks
-     * @param made told how many groups there are, now and then
+     * @param duration of each of the two samples
+     * @param progress called periodically with the number of groups
      */
-    public Optional<Result> run(int groups, Duration duration, IntConsumer made) throws InterruptedException {
-        // What came with starting nodes, and later with making groups, ends before each look.
+    public Optional<Result> run(int groups, Duration duration, IntConsumer progress) throws InterruptedException {
+        // Before each sample, wait for the work of starting nodes or creating groups to end.
         TimeUnit.NANOSECONDS.sleep(duration.toNanos());
         Optional<Double> without = coresUsed(duration);
         List<GroupCommitter> all = new ArrayList<>();
-        ExecutorService threads = Executors.newFixedThreadPool(AT_A_TIME);
+        ExecutorService threads = Executors.newFixedThreadPool(CONCURRENCY);
         try {
-            Pacer pacer = Pacer.ofRate(MADE_PER_SECOND, System.nanoTime());
+            Pacer pacer = Pacer.ofRate(GROUPS_PER_SECOND, System.nanoTime());
             while (all.size() < groups) {
                 pacer.awaitTurn(all.size());
-                all.addAll(some(Math.min(AT_A_TIME, groups - all.size()), threads));
-                made.accept(all.size());
+                all.addAll(createGroups(Math.min(CONCURRENCY, groups - all.size()), threads));
+                progress.accept(all.size());
             }
             TimeUnit.NANOSECONDS.sleep(duration.toNanos());
             Optional<Double> with = coresUsed(duration);
@@ -66,7 +68,7 @@ public final class IdleGroupsBench {
     }
 
     /** Groups that had a member, which committed and left. */
-    private List<GroupCommitter> some(int count, ExecutorService threads) {
+    private List<GroupCommitter> createGroups(int count, ExecutorService threads) {
         List<CompletableFuture<GroupCommitter>> joining = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             joining.add(CompletableFuture.supplyAsync(this::committed, threads));

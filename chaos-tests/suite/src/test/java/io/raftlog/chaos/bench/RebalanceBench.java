@@ -16,18 +16,18 @@ import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Has a member come to a group that reads, again and again, and sees for how long which partition gives no records. */
+/** Repeatedly adds a member to a reading group, and measures how long each partition delivers no records. */
 public final class RebalanceBench {
     private static final Duration POLL = Duration.ofMillis(100);
     private static final Duration QUIET = Duration.ofSeconds(3);
-    private static final Duration LONGEST = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final RaftlogClient client;
     private final Topic topic;
     private final int partitions;
     private final String group = "bench-rebalance-" + UUID.randomUUID();
     private final List<Timeline> timelines = new ArrayList<>();
-    private volatile boolean over;
+    private volatile boolean stopped;
 
     public RebalanceBench(RaftlogClient client, Topic topic) {
         this.client = client;
@@ -39,12 +39,12 @@ public final class RebalanceBench {
     }
 
     /**
-     * What came out of it.
+     * The result of the benchmark.
      *
-     * @param members with the one that came
-     * @param settledMs as of each arrival
-     * @param movedPauseMs for how long a partition that moved gave no records
-     * @param othersGapMs for how long at most each of the others gave none
+     * @param members including the new one
+     * @param settledMs the time that each join took
+     * @param movedPauseMs for how long a partition that moved delivered no records
+     * @param othersGapMs the longest gap of each other partition
      */
     public record Result(
             int members,
@@ -59,14 +59,14 @@ public final class RebalanceBench {
     }
 
     /**
-     * A member came.
+     * The measurements of one join.
      *
-     * @param moved partitions that it reads, and others did before
+     * @param moved the number of partitions that moved to the new member
      * @param settledMs from its first call until it had read a record of each of its partitions
      */
     public record Arrival(int moved, double settledMs, double medianPauseMs, double worstPauseMs) {}
 
-    /** @param rate records each second, over all partitions */
+    /** @param rate records per second, over all partitions */
     public Result run(int before, double rate, int arrivals) throws InterruptedException {
         Thread writer = new Thread(() -> write(rate), "bench-writer");
         writer.start();
@@ -78,7 +78,7 @@ public final class RebalanceBench {
             await(() -> assigned(members) == partitions && timelines.stream().allMatch(each -> each.owner() >= 0));
             return arrivals(members, arrivals);
         } finally {
-            over = true;
+            stopped = true;
             writer.join();
             for (Member member : members) {
                 member.thread.join();
@@ -109,7 +109,7 @@ public final class RebalanceBench {
                 members.size() + 1, partitions, arrivals, Spread.of(settled), Spread.of(pauses), Spread.of(gaps));
     }
 
-    /** @return milliseconds until the new member had read all that it has */
+    /** @return milliseconds until the new member had read from all its partitions */
     private double arrival(List<Member> members) {
         long begun = System.nanoTime();
         Member joining = new Member(members.size());
@@ -123,7 +123,7 @@ public final class RebalanceBench {
         return (System.nanoTime() - begun) / 1e6;
     }
 
-    /** The member that came last goes, and the others read what it had. */
+    /** The newest member leaves, and the others take over its partitions. */
     private void departure(List<Member> members) throws InterruptedException {
         Member last = members.remove(members.size() - 1);
         last.leaving = true;
@@ -137,16 +137,16 @@ public final class RebalanceBench {
     }
 
     private static void await(BooleanSupplier settled) {
-        long deadline = System.nanoTime() + LONGEST.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (!settled.getAsBoolean()) {
             if (System.nanoTime() - deadline > 0) {
-                throw new IllegalStateException("the group did not settle within " + LONGEST);
+                throw new IllegalStateException("the group did not settle within " + TIMEOUT);
             }
             LockSupport.parkNanos(5_000_000);
         }
     }
 
-    /** When a partition last gave a record, and to whom. */
+    /** When a partition last delivered a record, and to which member. */
     private static final class Timeline {
         private int owner = -1;
         private long lastNanos;
@@ -205,7 +205,7 @@ public final class RebalanceBench {
                     .group(group)
                     .topics(topic.name())
                     .build()) {
-                while (!over && !leaving) {
+                while (!stopped && !leaving) {
                     for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL)) {
                         timelines.get(record.partition()).received(number, System.nanoTime());
                     }
@@ -220,7 +220,7 @@ public final class RebalanceBench {
         Pacer pacer = Pacer.ofRate(rate, System.nanoTime());
         try (Producer<byte[], byte[]> producer =
                 client.producer(Serdes.bytes(), Serdes.bytes()).build()) {
-            for (int i = 0; !over; i++) {
+            for (int i = 0; !stopped; i++) {
                 pacer.awaitTurn(i);
                 producer.send(
                         ProducerRecord.of(topic.name(), new byte[0], value).withPartition(i % partitions));

@@ -15,7 +15,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
-/** The page of commands is the same as {@code --help}. In the package of the commands, which are not public. */
+/**
+ * The page of commands is the same as {@code --help}. This test is in the package of the commands because they are not
+ * public.
+ */
 class CliReferenceTest {
     @Test
     void everyCommandIsListedWithItsOptions() throws IOException {
@@ -55,7 +58,7 @@ class CliReferenceTest {
         return parameter.required() ? " " + parameter.paramLabel() : " [" + parameter.paramLabel() + "]";
     }
 
-    /** Without those that a command has from above. */
+    /** A table of the command's options, without inherited ones. */
     private static String options(CommandSpec command, boolean withParameters) {
         StringBuilder table = new StringBuilder("| | |\n|---|---|\n");
         if (withParameters) {
@@ -76,7 +79,7 @@ class CliReferenceTest {
         return lines(argument.description()).strip().replace('\n', ' ');
     }
 
-    /** As picocli prints them: {@code %n} and {@code %%} mean what they mean to a format. */
+    /** Expands {@code %n} and {@code %%}, as picocli does. */
     private static String lines(String... templates) {
         StringBuilder text = new StringBuilder();
         for (String template : templates) {
@@ -85,7 +88,7 @@ class CliReferenceTest {
         return text.toString();
     }
 
-    /** All commands under one, each followed by its own, in the order of the help. */
+    /** All subcommands, depth first, in the order of the help. */
     private static List<CommandSpec> below(CommandSpec command) {
         List<CommandSpec> found = new ArrayList<>();
         for (CommandLine child : command.subcommands().values()) {

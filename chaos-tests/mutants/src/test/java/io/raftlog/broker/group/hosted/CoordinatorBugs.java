@@ -23,7 +23,7 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.OffsetAndMetadata;
 import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 
-/** Bugs of the coordinator of groups. */
+/** Bugs of the group coordinator. */
 public final class CoordinatorBugs {
     private CoordinatorBugs() {}
 
