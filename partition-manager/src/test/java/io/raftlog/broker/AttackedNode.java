@@ -1,7 +1,7 @@
 package io.raftlog.broker;
 
+import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -12,7 +12,6 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.record.RecordBatch;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -27,17 +26,16 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /**
- * A real node that is attacked on its two ports while a client works with it. Afterwards the log must be short, and the
+ * A real node that is attacked on its ports while a client works with it. Afterwards the log must be short, and the
  * node must have no more threads and use no more memory than before.
  */
 abstract class AttackedNode {
-    static final Duration DEADLINE = Duration.ofSeconds(30);
-    private static final int MOST_LINES_IN_THE_LOG = 20;
+    private static final int MAX_LOG_LINES = 20;
     private static final long SPARE_HEAP_BYTES = 64 << 20;
     /** Thread pools may grow to their limits. */
     private static final int SPARE_THREADS = 24;
 
-    private static ConnectedCluster cluster;
+    private static TestCluster cluster;
     static PartitionId partition;
     static int port;
     static int raftPort;
@@ -65,29 +63,28 @@ abstract class AttackedNode {
     private long heapBefore;
     private int threadsBefore;
 
-    /** With little memory for fetch responses. */
+    /** The node has little memory for fetch responses. */
     @BeforeAll
     static void startNode(@TempDir Path folder) throws Exception {
-        cluster = new ConnectedCluster(
-                folder,
-                1,
-                Map.of(
-                        "kafka.listen", "127.0.0.1:0",
+        cluster = new TestCluster(folder, 1)
+                .withKafka()
+                .with(TestCluster.STEADY_LEADERS)
+                .with(Map.of(
                         "fetch.max.bytes", String.valueOf(RecordBatch.DEFAULT_MAX_BYTES),
-                        "fetch.memory.bytes", String.valueOf(8 * RecordBatch.DEFAULT_MAX_BYTES)));
-        partition = TestClient.partition(cluster.create("orders", 1, 1), 0);
-        port = cluster.cluster.node(1).address().port();
-        raftPort = Integer.parseInt(
-                cluster.cluster.settings(1).getOrDefault("raft.listen", "").split(":")[1]);
+                        "fetch.memory.bytes", String.valueOf(8 * RecordBatch.DEFAULT_MAX_BYTES)))
+                .start();
+        partition = cluster.createPartition("orders");
+        port = cluster.node(1).address().port();
+        raftPort = cluster.raftPort(1);
     }
 
     @AfterAll
-    static void stopNode() throws Exception {
+    static void stopNode() {
         cluster.close();
     }
 
     @BeforeEach
-    void listen() {
+    void recordBaseline() {
         log.start();
         root.addAppender(log);
         GRPC.addHandler(grpcLogged);
@@ -101,18 +98,18 @@ abstract class AttackedNode {
     }
 
     @AfterEach
-    void everythingIsAsBefore() throws Exception {
+    void assertNothingLeaked() throws Exception {
         assertThatAClientWorks();
-        channel.shutdownNow().awaitTermination(DEADLINE.toSeconds(), TimeUnit.SECONDS);
+        channel.shutdownNow().awaitTermination(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         root.detachAppender(log);
         GRPC.removeHandler(grpcLogged);
         assertThat(grpcLog).extracting(LogRecord::getMessage).isEmpty();
         assertThat(log.list)
                 .filteredOn(event -> event.getLevel().isGreaterOrEqual(Level.INFO))
-                .hasSizeLessThan(MOST_LINES_IN_THE_LOG);
+                .hasSizeLessThan(MAX_LOG_LINES);
         assertThat(log.list).noneMatch(event -> event.getLevel() == Level.ERROR);
-        await().atMost(DEADLINE).until(() -> Thread.activeCount() <= threadsBefore + SPARE_THREADS);
-        await().atMost(DEADLINE).until(() -> heapInUse() <= heapBefore + SPARE_HEAP_BYTES);
+        eventually().until(() -> Thread.activeCount() <= threadsBefore + SPARE_THREADS);
+        eventually().until(() -> heapInUse() <= heapBefore + SPARE_HEAP_BYTES);
     }
 
     private static long heapInUse() {
@@ -121,14 +118,13 @@ abstract class AttackedNode {
         return jvm.totalMemory() - jvm.freeMemory();
     }
 
-    static ConnectedCluster cluster() {
+    static TestCluster cluster() {
         return cluster;
     }
 
     final void assertThatAClientWorks() {
         String value = "value-" + written++;
-        long offset =
-                cluster.produce(partition, TestClient.batch(-1, -1, value)).getBaseOffset();
+        long offset = cluster.append(partition, value);
         assertThat(cluster.readAll(partition)).contains(offset + "=" + value);
     }
 }

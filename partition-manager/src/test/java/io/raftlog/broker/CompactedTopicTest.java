@@ -1,12 +1,11 @@
 package io.raftlog.broker;
 
+import static io.raftlog.broker.TestCluster.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.protocol.v1.GetCompactionRequest;
 import io.raftlog.protocol.v1.PartitionId;
-import io.raftlog.protocol.v1.ProduceResponse;
 import io.raftlog.protocol.v1.ReplicaStatus;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.Record;
@@ -24,8 +23,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A compacted topic on three real nodes, whose Raft log is purged quickly. */
-@Slow("writes until Raft logs are purged and files compacted, then restarts all")
+@Slow("writes until Raft logs are purged and files compacted, then restarts all nodes")
 class CompactedTopicTest {
+    private static final long PRODUCER = 5;
     private static final int KEYS = 10;
     private static final int VALUE_BYTES = 20_000;
     private static final int RECORDS = 150;
@@ -34,62 +34,51 @@ class CompactedTopicTest {
     private Path folder;
 
     @Test
-    void everyReplicaIsCompactedBehindThePurgedRaftLogAndTellsTheNewestOfEachKeyAfterARestart() throws Exception {
+    void everyReplicaIsCompactedAndKeepsTheLatestRecordOfEachKeyAcrossARestart() throws Exception {
         Map<String, String> settings = Map.of(
                 "checkpoint.interval.ms", "200",
                 "compaction.check.interval.ms", "200");
-        try (ConnectedCluster nodes = new ConnectedCluster(folder, 3, settings)) {
-            PartitionId id = TestClient.partition(nodes.create("balances", 1, Map.of("cleanup.policy", "compact")), 0);
-            nodes.produce(id, batch("first"));
-            int leader = nodes.settledLeaderOf("balances");
-            Map<String, Long> newest = new TreeMap<>(Map.of("first", 0L));
+        try (TestCluster nodes = new TestCluster(folder, 3).with(settings).start()) {
+            PartitionId id = nodes.createPartition("balances", Map.of("cleanup.policy", "compact"));
+            Map<String, Long> newest = new TreeMap<>(Map.of("first", append(nodes, id, 0, "first")));
             for (int i = 1; i < RECORDS; i++) {
                 String key = "key-" + i % KEYS;
-                ProduceResponse answer = nodes.client(leader).produce(id, batch(key));
-                assertThat(answer.getError().getMessage()).isEmpty();
-                newest.put(key, answer.getBaseOffset());
+                newest.put(key, append(nodes, id, i, key));
             }
 
             for (int node : List.of(1, 2, 3)) {
-                var asked = nodes.client(node)
+                var response = nodes.client(node)
                         .cluster()
                         .getCompaction(GetCompactionRequest.newBuilder()
                                 .setTopicId(id.getTopicId())
                                 .setWithoutDelay(true)
                                 .build());
-                assertThat(asked.hasError()).isFalse();
+                assertThat(response.hasError()).isFalse();
             }
 
-            await().atMost(ConnectedCluster.DEADLINE)
+            eventually()
                     .untilAsserted(() -> assertThat(List.of(1, 2, 3))
                             .allSatisfy(node ->
                                     assertThat(sizeOn(nodes, node, id)).isLessThan((long) RECORDS * VALUE_BYTES / 2)));
             assertThat(newestIn(nodes, id)).isEqualTo(newest);
-            nodes.stopAndStartAll();
+            nodes.restartAll();
             assertThat(newestIn(nodes, id)).isEqualTo(newest);
-            assertThat(nodes.produce(id, batch("key-0")).getBaseOffset()).isEqualTo(RECORDS);
+            assertThat(append(nodes, id, RECORDS, "key-0")).isEqualTo(RECORDS);
         }
     }
 
-    private static long sizeOn(ConnectedCluster nodes, int node, PartitionId id) {
-        return nodes.status(node).getReplicasList().stream()
-                .filter(replica -> replica.getPartition().equals(id))
-                .mapToLong(ReplicaStatus::getSizeBytes)
-                .findFirst()
-                .orElse(Long.MAX_VALUE);
+    private static long sizeOn(TestCluster nodes, int node, PartitionId id) {
+        return nodes.replica(node, id).map(ReplicaStatus::getSizeBytes).orElse(Long.MAX_VALUE);
     }
 
     /** The last offset of each key, for a consumer that reads from the start. */
-    private static Map<String, Long> newestIn(ConnectedCluster nodes, PartitionId id) {
-        long end = nodes.latest(id);
+    private static Map<String, Long> newestIn(TestCluster nodes, PartitionId id) {
+        long end = nodes.endOffset(id);
         Map<String, Long> newest = new TreeMap<>();
         long next = 0;
         while (next < end) {
             long from = next;
-            ByteBuffer batches = await().atMost(ConnectedCluster.DEADLINE)
-                    .until(() -> nodes.client(nodes.leaderOf(id)).fetch(id, from, 0), answer -> !answer.hasError())
-                    .getBatches()
-                    .asReadOnlyByteBuffer();
+            ByteBuffer batches = nodes.fetch(id, from).getBatches().asReadOnlyByteBuffer();
             for (RecordBatch batch : RecordBatches.in(batches)) {
                 // Compaction may have merged the requested batch and earlier ones into one empty batch.
                 long begins = next == from ? Math.min(batch.baseOffset(), from) : next;
@@ -104,9 +93,9 @@ class CompactedTopicTest {
         return newest;
     }
 
-    private static ByteBuffer batch(String key) {
+    private static long append(TestCluster nodes, PartitionId id, int sequence, String key) {
         RecordBatchBuilder builder = new RecordBatchBuilder(CompressionCodec.NONE, 1 << 20);
-        builder.tryAppend(1_000, UTF_8.encode(key), ByteBuffer.allocate(VALUE_BYTES), List.of());
-        return builder.build(-1, (short) -1, -1);
+        builder.tryAppend(System.currentTimeMillis(), UTF_8.encode(key), ByteBuffer.allocate(VALUE_BYTES), List.of());
+        return nodes.produce(id, builder.build(PRODUCER, (short) 0, sequence)).getBaseOffset();
     }
 }

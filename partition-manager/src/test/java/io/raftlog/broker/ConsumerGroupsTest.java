@@ -1,7 +1,7 @@
 package io.raftlog.broker;
 
+import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.raftlog.protocol.ErrorCode;
@@ -41,31 +41,34 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Consumer groups on three real nodes, over gRPC. */
 class ConsumerGroupsTest {
-    private static ConnectedCluster nodes;
+    private static TestCluster nodes;
 
     @TempDir
     private static Path folder;
 
     @BeforeAll
     static void start() throws Exception {
-        nodes = new ConnectedCluster(folder, 3, Map.of("group.session.timeout.ms", "6000"));
+        nodes = new TestCluster(folder, 3)
+                .with(TestCluster.STEADY_LEADERS)
+                .with(Map.of("group.session.timeout.ms", "60000"))
+                .start();
     }
 
     @AfterAll
-    static void stop() throws Exception {
+    static void stop() {
         nodes.close();
     }
 
     @Test
     void membersShareTheTopicAndCommitWhatTheyOwn() {
-        ByteString topic = filled("shared", 4);
+        ByteString topic = createWithRecords("shared", 4);
         TestGroup group = new TestGroup(nodes, "sharing");
         TestGroup.Member first = group.member("first", "", "shared");
         TestGroup.Member second = group.member("second", "", "shared");
 
         first.join();
         second.join();
-        TestGroup.settle(first, second);
+        TestGroup.awaitStable(first, second);
 
         assertThat(first.owned()).hasSize(2);
         assertThat(union(first, second)).containsExactly(0, 1, 2, 3);
@@ -80,30 +83,31 @@ class ConsumerGroupsTest {
     }
 
     @Test
-    void anOwnerIsToldThatAnotherShallHaveWhatItHas() {
-        filled("told", 4);
+    void anOwnerIsNotifiedWhenItMustRevokePartitions() {
+        createWithRecords("told", 4);
         TestGroup group = new TestGroup(nodes, "telling");
         TestGroup.Member owner = group.member("owner", "", "told");
         owner.join();
-        TestGroup.settle(owner);
-        assertThat(owner.news(Duration.ZERO)).isFalse();
+        TestGroup.awaitStable(owner);
+        assertThat(owner.awaitAssignmentChange(Duration.ZERO)).isFalse();
 
-        CompletableFuture<Boolean> news = CompletableFuture.supplyAsync(() -> owner.news(Duration.ofSeconds(30)));
+        CompletableFuture<Boolean> changed =
+                CompletableFuture.supplyAsync(() -> owner.awaitAssignmentChange(Duration.ofSeconds(30)));
         group.member("newcomer", "", "told").join();
 
-        assertThat(news).succeedsWithin(ConnectedCluster.DEADLINE).isEqualTo(true);
-        // The refusal is not because the member was removed.
-        owner.beat();
+        assertThat(changed).succeedsWithin(TestCluster.TIMEOUT).isEqualTo(true);
+        // The notification was not caused by the removal of the member.
+        owner.heartbeat();
         assertThat(owner.owned()).hasSize(2);
     }
 
     @Test
-    void anOffsetGoesNeitherBackNorBeyondTheEnd() {
-        PartitionId partition = TestClient.partition(filled("bounded", 1), 0);
+    void aCommittedOffsetMovesNeitherBackwardsNorBeyondTheEnd() {
+        PartitionId partition = TestClient.partition(createWithRecords("bounded", 1), 0);
         TestGroup group = new TestGroup(nodes, "bounded-group");
         TestGroup.Member member = group.member("only", "", "bounded");
         member.join();
-        TestGroup.settle(member);
+        TestGroup.awaitStable(member);
 
         assertThat(error(member.commit(partition, 3))).isZero();
         assertThat(error(member.commit(partition, 2))).isEqualTo(ErrorCode.OFFSET_WOULD_GO_BACK.id());
@@ -113,33 +117,40 @@ class ConsumerGroupsTest {
         assertThat(offset(group, 0)).isEqualTo(1);
     }
 
+    @Slow("waits for a session timeout")
     @Test
-    void aFencedMemberHearsWhoTookOver() {
-        PartitionId partition = TestClient.partition(filled("fenced", 1), 0);
-        TestGroup group = new TestGroup(nodes, "fencing");
-        TestGroup.Member slow = group.member("slow", "", "fenced");
-        slow.join();
-        TestGroup.settle(slow);
-        TestGroup.Member heir = group.member("heir", "", "fenced");
-        heir.join();
+    void anExpiredMemberLearnsWhichMemberTookOver(@TempDir Path ownFolder) throws Exception {
+        try (TestCluster single = new TestCluster(ownFolder, 1)
+                .with(Map.of("group.session.timeout.ms", "5000"))
+                .start()) {
+            PartitionId partition = single.createPartition("fenced");
+            single.append(partition, "a", "b", "c");
+            TestGroup group = new TestGroup(single, "fencing");
+            TestGroup.Member slow = group.member("slow", "", "fenced");
+            slow.join();
+            TestGroup.awaitStable(slow);
+            TestGroup.Member successor = group.member("successor", "", "fenced");
+            successor.join();
 
-        await().atMost(ConnectedCluster.DEADLINE).until(() -> {
-            heir.beat();
-            return heir.owned().contains(0);
-        });
-        CommitOffsetsResponse refused = slow.commit(partition, 1);
+            eventually().until(() -> {
+                successor.heartbeat();
+                return successor.owned().contains(0);
+            });
+            CommitOffsetsResponse refused = slow.commit(partition, 1);
 
-        assertThat(refused.getError().getCode()).isEqualTo(ErrorCode.UNKNOWN_MEMBER.id());
-        assertThat(refused.getError().getMessage()).contains("heir");
-        List<Rebalance> history = history("fencing");
-        assertThat(history.get(0).getCause()).isEqualTo(RebalanceCause.REBALANCE_CAUSE_MEMBER_EXPIRED);
-        assertThat(history.get(0).getClientId()).isEqualTo("slow");
-        assertThat(history.get(history.size() - 1).getCause()).isEqualTo(RebalanceCause.REBALANCE_CAUSE_MEMBER_JOINED);
+            assertThat(refused.getError().getCode()).isEqualTo(ErrorCode.UNKNOWN_MEMBER.id());
+            assertThat(refused.getError().getMessage()).contains("successor");
+            List<Rebalance> history = historyResponse(single, "fencing").getRebalancesList();
+            assertThat(history.get(0).getCause()).isEqualTo(RebalanceCause.REBALANCE_CAUSE_MEMBER_EXPIRED);
+            assertThat(history.get(0).getClientId()).isEqualTo("slow");
+            assertThat(history.get(history.size() - 1).getCause())
+                    .isEqualTo(RebalanceCause.REBALANCE_CAUSE_MEMBER_JOINED);
+        }
     }
 
     @Test
     void badRequestsAreRefusedWithTheReason() {
-        filled("known-topic", 1);
+        createWithRecords("known-topic", 1);
         TestGroup group = new TestGroup(nodes, "refusing");
 
         assertThat(new TestGroup(nodes, "x".repeat(32_768))
@@ -158,50 +169,50 @@ class ConsumerGroupsTest {
         assertThat(same.join().getError().getCode()).isEqualTo(ErrorCode.INSTANCE_ID_IN_USE.id());
         TestGroup.Member stranger = group.member("c", "", "known-topic");
         stranger.epoch = 7;
-        assertThat(stranger.beat().getError().getCode()).isEqualTo(ErrorCode.UNKNOWN_MEMBER.id());
+        assertThat(stranger.heartbeat().getError().getCode()).isEqualTo(ErrorCode.UNKNOWN_MEMBER.id());
     }
 
     @Test
-    void aStaticMemberComesBackToWhatItHad() {
-        filled("static-topic", 4);
+    void aStaticMemberGetsItsAssignmentBack() {
+        createWithRecords("static-topic", 4);
         TestGroup group = new TestGroup(nodes, "static-group");
         TestGroup.Member first = group.member("first", "one", "static-topic");
         TestGroup.Member second = group.member("second", "two", "static-topic");
         first.join();
         second.join();
-        TestGroup.settle(first, second);
+        TestGroup.awaitStable(first, second);
         int epoch = group.describe().getGroupEpoch();
 
-        assertThat(first.leaveForAWhile().hasError()).isFalse();
+        assertThat(first.leaveTemporarily().hasError()).isFalse();
         TestGroup.Member back = group.member("first", "one", "static-topic");
         back.join();
-        TestGroup.settle(back, second);
+        TestGroup.awaitStable(back, second);
 
         assertThat(group.describe().getGroupEpoch()).isEqualTo(epoch);
         assertThat(union(back, second)).containsExactly(0, 1, 2, 3);
         first.epoch = epoch;
-        assertThat(first.beat().getError().getCode()).isEqualTo(ErrorCode.STALE_MEMBER_EPOCH.id());
+        assertThat(first.heartbeat().getError().getCode()).isEqualTo(ErrorCode.STALE_MEMBER_EPOCH.id());
     }
 
     @Test
-    void aPatternMatchesTopicsThatComeLater() {
-        filled("pattern-a", 1);
+    void aPatternMatchesTopicsCreatedLater() {
+        createWithRecords("pattern-a", 1);
         TestGroup.Member member = new TestGroup(nodes, "patterns").memberOf("pattern-.*");
         member.join();
         member.awaitPartitions(1);
 
-        filled("pattern-b", 2);
+        createWithRecords("pattern-b", 2);
 
         member.awaitPartitions(3);
     }
 
     @Test
     void partitionsAddedLaterAreKnownToBeNew() {
-        ByteString topic = filled("grown", 2);
+        ByteString topic = createWithRecords("grown", 2);
         TestGroup group = new TestGroup(nodes, "growing");
         TestGroup.Member member = group.member("m", "", "grown");
         member.join();
-        TestGroup.settle(member);
+        TestGroup.awaitStable(member);
 
         nodes.client(1)
                 .cluster()
@@ -219,12 +230,12 @@ class ConsumerGroupsTest {
     }
 
     @Test
-    void aResetIsPlannedAppliedAndTakenBack() {
-        PartitionId partition = TestClient.partition(filled("reset", 1), 0);
+    void aResetIsPlannedAppliedAndUndone() {
+        PartitionId partition = TestClient.partition(createWithRecords("reset", 1), 0);
         TestGroup group = new TestGroup(nodes, "resetting");
         TestGroup.Member member = group.member("m", "", "reset");
         member.join();
-        TestGroup.settle(member);
+        TestGroup.awaitStable(member);
         member.commit(partition, 3);
         assertThat(reset("resetting", false).getError().getCode()).isEqualTo(ErrorCode.GROUP_NOT_EMPTY.id());
         member.leave();
@@ -240,7 +251,7 @@ class ConsumerGroupsTest {
         assertThat(undo("resetting").getApplied()).isTrue();
         assertThat(offset(group, 0)).isEqualTo(3);
         assertThat(undo("resetting").getError().getCode()).isEqualTo(ErrorCode.NOTHING_TO_UNDO.id());
-        DeleteGroupResponse deleted = group.ask(
+        DeleteGroupResponse deleted = group.call(
                 stub -> stub.deleteGroup(
                         DeleteGroupRequest.newBuilder().setGroupId("resetting").build()),
                 DeleteGroupResponse::getError);
@@ -250,15 +261,15 @@ class ConsumerGroupsTest {
 
     @Test
     void lagIsCountedInRecordsAndTime() {
-        ByteString topic = filled("lagging", 2);
+        ByteString topic = createWithRecords("lagging", 2);
         TestGroup group = new TestGroup(nodes, "lags");
         TestGroup.Member member = group.member("m", "", "lagging");
         member.join();
-        TestGroup.settle(member);
+        TestGroup.awaitStable(member);
         member.commit(TestClient.partition(topic, 0), 3);
         member.commit(TestClient.partition(topic, 1), 1);
 
-        GetGroupLagResponse lag = group.ask(
+        GetGroupLagResponse lag = group.call(
                 stub -> stub.getGroupLag(
                         GetGroupLagRequest.newBuilder().addGroupIds("lags").build()),
                 response -> response.getError().getCode() != 0
@@ -276,13 +287,13 @@ class ConsumerGroupsTest {
     @Slow("waits for a new coordinator")
     @Test
     void aNewCoordinatorKeepsMembersAndOffsets() throws Exception {
-        ByteString topic = filled("moved", 4);
+        ByteString topic = createWithRecords("moved", 4);
         TestGroup group = new TestGroup(nodes, "moving");
         TestGroup.Member first = group.member("first", "", "moved");
         TestGroup.Member second = group.member("second", "", "moved");
         first.join();
         second.join();
-        TestGroup.settle(first, second);
+        TestGroup.awaitStable(first, second);
         for (int partition : first.owned()) {
             assertThat(error(first.commit(TestClient.partition(topic, partition), 2)))
                     .isZero();
@@ -292,8 +303,8 @@ class ConsumerGroupsTest {
         int coordinator = group.coordinator();
 
         nodes.stop(coordinator);
-        first.beat();
-        second.beat();
+        first.heartbeat();
+        second.heartbeat();
 
         assertThat(group.coordinator()).isNotEqualTo(coordinator);
         assertThat(group.describe().getGroupEpoch()).isEqualTo(epoch);
@@ -301,21 +312,22 @@ class ConsumerGroupsTest {
         assertThat(first.owned()).isEqualTo(before);
         for (int partition : before) {
             assertThat(offset(group, partition)).isEqualTo(2);
-            await().atMost(ConnectedCluster.DEADLINE).until(() -> {
-                first.beat();
-                second.beat();
+            eventually().until(() -> {
+                first.heartbeat();
+                second.heartbeat();
                 return error(first.commit(TestClient.partition(topic, partition), 3)) == 0;
             });
         }
         nodes.start();
+        nodes.awaitStable();
         assertThat(offset(group, before.iterator().next())).isEqualTo(3);
     }
 
     /** Three records in each partition. */
-    private static ByteString filled(String topic, int partitions) {
-        ByteString id = nodes.create(topic, partitions);
+    private static ByteString createWithRecords(String topic, int partitions) {
+        ByteString id = nodes.createStable(topic, partitions, Map.of());
         for (int partition = 0; partition < partitions; partition++) {
-            nodes.produce(TestClient.partition(id, partition), TestClient.batch(-1, -1, "a", "b", "c"));
+            nodes.append(TestClient.partition(id, partition), "a", "b", "c");
         }
         return id;
     }
@@ -343,7 +355,7 @@ class ConsumerGroupsTest {
 
     private static FetchedOffset fetched(String groupId, PartitionId partition) {
         return new TestGroup(nodes, groupId)
-                .ask(
+                .call(
                         stub -> stub.fetchOffsets(FetchOffsetsRequest.newBuilder()
                                 .setGroupId(groupId)
                                 .addPartitions(partition)
@@ -352,26 +364,22 @@ class ConsumerGroupsTest {
                 .getPartitions(0);
     }
 
-    private static GetGroupHistoryResponse askHistory(String groupId) {
-        return new TestGroup(nodes, groupId)
-                .ask(
+    private static GetGroupHistoryResponse historyResponse(TestCluster cluster, String groupId) {
+        return new TestGroup(cluster, groupId)
+                .call(
                         stub -> stub.getGroupHistory(GetGroupHistoryRequest.newBuilder()
                                 .setGroupId(groupId)
                                 .build()),
                         GetGroupHistoryResponse::getError);
     }
 
-    private static List<Rebalance> history(String groupId) {
-        return askHistory(groupId).getRebalancesList();
-    }
-
     private static int historyError(String groupId) {
-        return askHistory(groupId).getError().getCode();
+        return historyResponse(nodes, groupId).getError().getCode();
     }
 
     private static ResetOffsetsResponse reset(String groupId, boolean apply) {
         return new TestGroup(nodes, groupId)
-                .ask(
+                .call(
                         stub -> stub.resetOffsets(ResetOffsetsRequest.newBuilder()
                                 .setGroupId(groupId)
                                 .setEarliest(true)
@@ -382,7 +390,7 @@ class ConsumerGroupsTest {
 
     private static UndoResetResponse undo(String groupId) {
         return new TestGroup(nodes, groupId)
-                .ask(
+                .call(
                         stub -> stub.undoReset(UndoResetRequest.newBuilder()
                                 .setGroupId(groupId)
                                 .setApply(true)

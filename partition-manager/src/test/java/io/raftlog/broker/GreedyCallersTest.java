@@ -1,9 +1,9 @@
 package io.raftlog.broker;
 
+import static io.raftlog.broker.TestCluster.eventually;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
@@ -47,13 +47,13 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Callers of a real node that send slowly, do not read, or never stop, while a client works with it. */
-@Slow("holds calls open for as long as a node lets it")
+@Slow("holds calls open for as long as a node allows")
 class GreedyCallersTest extends AttackedNode {
     private static final byte[] PREAMBLE = "RLRAFT\0\1".getBytes(US_ASCII);
     private static final int FLOOD = 1_000_000;
     private static final int MANY_STREAMS = 1_500;
     /** Less than a stream may have unread at the node, and more than half of that, at which the node requests more. */
-    private static final int UNHEARD_BYTES = 900_000;
+    private static final int UNREAD_BYTES = 900_000;
     /** The HTTP/2 error code REFUSED_STREAM. */
     private static final int REFUSED_STREAM = 7;
 
@@ -86,67 +86,64 @@ class GreedyCallersTest extends AttackedNode {
     }
 
     @Test
-    void whoDoesNotReadWhatItFetchesTakesNoMoreThanTheBudgetAndGivesItBack() throws Exception {
+    void unreadFetchResponsesStayWithinTheMemoryLimitAndAreReleased() throws Exception {
         BrokerGrpc.BrokerBlockingStub broker = BrokerGrpc.newBlockingStub(channel);
         String large = "x".repeat(250_000);
-        PartitionId much = TestClient.partition(cluster().create("much", 1, 1), 0);
+        PartitionId largePartition = cluster().createPartition("large");
         for (int i = 0; i < 6; i++) {
-            cluster().produce(much, TestClient.batch(-1, -1, large));
+            cluster().append(largePartition, large);
         }
-        FetchRequest all = fetch(much);
-        try (RawHttp2 deaf = RawHttp2.connect(port, 0)) {
+        FetchRequest all = fetch(largePartition);
+        try (RawHttp2 stalled = RawHttp2.connect(port, 0)) {
             for (int call = 0; call < 40; call++) {
-                deaf.call(1 + 2 * call, "raftlog.v1.Broker/Fetch", all.toByteArray());
+                stalled.call(1 + 2 * call, "raftlog.v1.Broker/Fetch", all.toByteArray());
             }
-            await().atMost(DEADLINE)
+            eventually()
                     .until(() -> broker.fetch(all).getPartitions(0).getError().getCode() == ErrorCode.BUSY.id());
-            // Other clients can still write and read metadata.
-            assertThat(cluster()
-                            .produce(partition, TestClient.batch(-1, -1, "beside"))
-                            .hasError())
-                    .isFalse();
+            // Other clients can still write.
+            cluster().append(partition, "beside");
         }
-        await().atMost(DEADLINE).until(() -> !broker.fetch(all).getPartitions(0).hasError());
+        eventually().until(() -> !broker.fetch(all).getPartitions(0).hasError());
     }
 
     @Test
-    void whoDoesNotReadTheAnswersOfItsStreamIsNotHeardAnyFurther() throws Exception {
+    void aStreamWhoseResponsesAreNotReadGetsBackpressure() throws Exception {
         byte[] request = RawHttp2.message(ProduceRequest.newBuilder()
                 .setPartition(partition)
                 .addBatches(ByteString.copyFromUtf8("no batch"))
                 .build()
                 .toByteArray());
-        try (RawHttp2 deaf = RawHttp2.connect(port, 0)) {
-            deaf.next(RawHttp2.SETTINGS);
-            deaf.send(RawHttp2.SETTINGS, RawHttp2.ACK, 0, new byte[0]);
-            deaf.begin(1, "raftlog.v1.Broker/Produce");
-            for (int sent = 0; sent + request.length < UNHEARD_BYTES; sent += request.length) {
-                deaf.send(RawHttp2.DATA, 0, 1, request);
+        try (RawHttp2 stalled = RawHttp2.connect(port, 0)) {
+            stalled.next(RawHttp2.SETTINGS);
+            stalled.send(RawHttp2.SETTINGS, RawHttp2.ACK, 0, new byte[0]);
+            stalled.begin(1, "raftlog.v1.Broker/Produce");
+            for (int sent = 0; sent + request.length < UNREAD_BYTES; sent += request.length) {
+                stalled.send(RawHttp2.DATA, 0, 1, request);
             }
             for (int i = 0; i < 20; i++) {
                 assertThatAClientWorks();
             }
-            deaf.send(RawHttp2.PING, 0, 0, new byte[8]);
-            for (RawHttp2.Frame frame = deaf.next(); !isAnswerToPing(frame); frame = deaf.next()) {
+            stalled.send(RawHttp2.PING, 0, 0, new byte[8]);
+            for (RawHttp2.Frame frame = stalled.next(); !isPingAck(frame); frame = stalled.next()) {
                 assertThat(frame.type() == RawHttp2.WINDOW_UPDATE && frame.stream() == 1)
-                        .as("the node has read half of what was sent, and asks for more")
+                        .as("the node has read half of what was sent, and requests more")
                         .isFalse();
             }
         }
     }
 
-    private static boolean isAnswerToPing(RawHttp2.Frame frame) {
+    private static boolean isPingAck(RawHttp2.Frame frame) {
         return frame.type() == RawHttp2.PING && frame.flags() == RawHttp2.ACK;
     }
 
     @Test
-    void whatIsNoMessageOfAStreamIsItsCallersFault() {
-        for (byte[] nonsense : List.of(new byte[] {10, -1, -1, -1, -1, 7}, new byte[] {-1}, new byte[] {11, 11, 11})) {
+    void aMalformedStreamMessageIsAnInvalidArgument() {
+        for (byte[] garbage : List.of(new byte[] {10, -1, -1, -1, -1, 7}, new byte[] {-1}, new byte[] {11, 11, 11})) {
             for (String method : List.of(
                     BrokerGrpc.getProduceMethod().getFullMethodName(),
                     SeedsGrpc.getSeedMethod().getFullMethodName(),
                     PeerGrpc.getWatchMethod().getFullMethodName())) {
-                assertThatThrownBy(() -> stream(method, nonsense))
+                assertThatThrownBy(() -> stream(method, garbage))
                         .as(method)
                         .isInstanceOfSatisfying(
                                 StatusRuntimeException.class,
@@ -163,7 +160,7 @@ class GreedyCallersTest extends AttackedNode {
                         AnyMethod.of(method, MethodDescriptor.MethodType.SERVER_STREAMING),
                         CallOptions.DEFAULT.withDeadlineAfter(10, TimeUnit.SECONDS),
                         message)
-                .forEachRemaining(answer -> {});
+                .forEachRemaining(response -> {});
     }
 
     @Test
@@ -173,7 +170,7 @@ class GreedyCallersTest extends AttackedNode {
                 .build()
                 .toByteArray();
         for (int i = 0; i < 50; i++) {
-            List<byte[]> answers = new ArrayList<>();
+            List<byte[]> responses = new ArrayList<>();
             ClientCalls.blockingServerStreamingCall(
                             channel,
                             AnyMethod.of(
@@ -181,11 +178,11 @@ class GreedyCallersTest extends AttackedNode {
                                     MethodDescriptor.MethodType.SERVER_STREAMING),
                             CallOptions.DEFAULT.withDeadlineAfter(10, TimeUnit.SECONDS),
                             request)
-                    .forEachRemaining(answers::add);
-            assertThat(answers)
-                    .allSatisfy(
-                            answer -> assertThat(SeedResponse.parseFrom(answer).hasError())
-                                    .isTrue());
+                    .forEachRemaining(responses::add);
+            assertThat(responses)
+                    .allSatisfy(response -> assertThat(
+                                    SeedResponse.parseFrom(response).hasError())
+                            .isTrue());
         }
     }
 
@@ -203,7 +200,7 @@ class GreedyCallersTest extends AttackedNode {
     }
 
     @Test
-    void floodsOfWhatCostsNothingToSendEndTheConnectionOrAreNotNoticed() throws Exception {
+    void floodsOfControlFramesCloseTheConnection() throws Exception {
         byte[] ping = RawHttp2.frame(8, RawHttp2.PING, 0, 0, new byte[8]);
         byte[] settings = RawHttp2.frame(0, RawHttp2.SETTINGS, 0, 0, new byte[0]);
         byte[] more = RawHttp2.frame(1, RawHttp2.CONTINUATION, 0, 1, new byte[] {0});
@@ -224,7 +221,7 @@ class GreedyCallersTest extends AttackedNode {
     }
 
     @Test
-    void questionsForWhatIsNotThereLeaveNothingBehind() {
+    void requestsForUnknownResourcesLeakNothing() {
         var cluster = ClusterGrpc.newBlockingStub(channel);
         var broker = BrokerGrpc.newBlockingStub(channel);
         var groups = GroupsGrpc.newBlockingStub(channel);
@@ -246,7 +243,7 @@ class GreedyCallersTest extends AttackedNode {
                     .setMemberEpoch(7)
                     .build());
         }
-        // The node first updates its own metadata, so a few questions have many names each.
+        // The node first updates its own metadata, so a few requests have many names each.
         var names = GetMetadataRequest.newBuilder();
         var fetch = FetchRequest.newBuilder().setMaxBytes(1 << 20);
         var list = ListOffsetsRequest.newBuilder();
@@ -262,9 +259,9 @@ class GreedyCallersTest extends AttackedNode {
                     ListOffsetsPartition.newBuilder().setPartition(unknown).setLatest(true));
         }
         for (int i = 0; i < 5; i++) {
-            assertThat(broker.fetch(fetch.build()).getPartitionsList()).allMatch(answer -> answer.hasError());
-            assertThat(cluster.getMetadata(names.build()).getTopicsList()).allMatch(answer -> answer.hasError());
-            assertThat(broker.listOffsets(list.build()).getPartitionsList()).allMatch(answer -> answer.hasError());
+            assertThat(broker.fetch(fetch.build()).getPartitionsList()).allMatch(response -> response.hasError());
+            assertThat(cluster.getMetadata(names.build()).getTopicsList()).allMatch(response -> response.hasError());
+            assertThat(broker.listOffsets(list.build()).getPartitionsList()).allMatch(response -> response.hasError());
         }
     }
 
@@ -342,8 +339,8 @@ class GreedyCallersTest extends AttackedNode {
                         for (int i = 0; i < 100; i++) {
                             socket.getOutputStream().write(frame);
                         }
-                    } catch (IOException cutOff) {
-                        assertThat(cutOff).isNotNull(); // Expected: the node does not know this kind of message.
+                    } catch (IOException closed) {
+                        assertThat(closed).isNotNull(); // Expected: the node does not know this kind of message.
                     }
                 }
             }
@@ -351,7 +348,7 @@ class GreedyCallersTest extends AttackedNode {
         } finally {
             closeAll(sockets);
         }
-        await().atMost(DEADLINE)
+        eventually()
                 .until(() -> Thread.getAllStackTraces().keySet().stream()
                         .noneMatch(thread -> thread.getName().startsWith("raft-calls-")
                                 && sockets.stream()

@@ -1,9 +1,9 @@
 package io.raftlog.broker;
 
+import static io.raftlog.broker.TestCluster.eventually;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
@@ -34,14 +34,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Callers that send invalid data to a real node's two ports, or too much, or nothing, while a client works with it. */
-@Slow("thousands of calls that mean harm")
+@Slow("thousands of malicious calls")
 class HostileCallersTest extends AttackedNode {
     private static final byte[] SETTINGS = RawHttp2.frame(0, 4, 0, 0, new byte[0]);
     /** More than the node accepts from one address. */
     private static final int MANY_CONNECTIONS = 1_100;
 
     @Test
-    void bytesThatAreNoProtocolAreCutOffOnBothPorts() throws Exception {
+    void garbageClosesTheConnectionOnBothPorts() throws Exception {
         byte[] noise = new byte[100_000];
         new Random(42).nextBytes(noise);
         byte[] hello = {0x16, 3, 1, 2, 0, 1, 0, 1, (byte) 0xfc, 3, 3};
@@ -72,7 +72,7 @@ class HostileCallersTest extends AttackedNode {
     }
 
     @Test
-    void aCompressedMessageIsMeasuredByWhatItBecomes() {
+    void theSizeLimitAppliesToTheDecompressedMessage() {
         assertRefused(
                 Status.Code.RESOURCE_EXHAUSTED,
                 () -> ClusterGrpc.newBlockingStub(channel)
@@ -94,14 +94,14 @@ class HostileCallersTest extends AttackedNode {
     }
 
     @Test
-    void whatNoServiceOffersIsUnimplemented() {
+    void anUnknownMethodIsUnimplemented() {
         assertRefused(
                 Status.Code.UNIMPLEMENTED,
                 () -> call(AnyMethod.of("raftlog.v1.Cluster/Explode", MethodDescriptor.MethodType.UNARY), new byte[0]));
     }
 
     @Test
-    void whateverIsSentToAMethodItIsAnsweredAndBlamedOnTheCaller() {
+    void malformedRequestsAreReportedAsCallerErrors() {
         byte[] noise = new byte[300];
         new Random(7).nextBytes(noise);
         for (ServiceDescriptor service : List.of(
@@ -128,7 +128,7 @@ class HostileCallersTest extends AttackedNode {
     }
 
     @Test
-    void whoTakesBackCallsWithoutEndLosesTheConnection() throws Exception {
+    void aRapidResetAttackClosesTheConnection() throws Exception {
         byte[] headers = RawHttp2.headers("x/y");
         try (var socket = new Socket("127.0.0.1", port)) {
             var out = socket.getOutputStream();
@@ -144,7 +144,7 @@ class HostileCallersTest extends AttackedNode {
     }
 
     @Test
-    void whoOpensConnectionsWithoutEndIsTurnedAway() throws Exception {
+    void connectionsBeyondTheLimitAreClosed() throws Exception {
         List<Socket> sockets = new ArrayList<>();
         try {
             for (int i = 0; i < MANY_CONNECTIONS; i++) {
@@ -161,7 +161,7 @@ class HostileCallersTest extends AttackedNode {
                 socket.close();
             }
         }
-        await().atMost(DEADLINE).until(() -> {
+        eventually().until(() -> {
             try (var socket = new Socket("127.0.0.1", port)) {
                 socket.setSoTimeout(1_000);
                 socket.getOutputStream().write(concat(RawHttp2.PREFACE, SETTINGS));
@@ -201,8 +201,8 @@ class HostileCallersTest extends AttackedNode {
             socket.setSoTimeout(200);
             socket.getOutputStream().write(bytes);
             socket.getInputStream().readAllBytes();
-        } catch (IOException cutOff) {
-            assertThat(cutOff).isNotNull(); // The connection may break while writing or while reading.
+        } catch (IOException closed) {
+            assertThat(closed).isNotNull(); // The connection may break while writing or while reading.
         }
     }
 

@@ -19,34 +19,34 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
 /** Clients that send invalid data to a real node's Kafka port, or too much, or half of it, while another works with it. */
-@Slow("thousands of connections that mean harm")
+@Slow("thousands of malicious connections")
 class HostileKafkaClientsTest extends AttackedNode {
     private static final int ROUNDS = 20;
-    private static final int MOST_WAIT_MS = 200;
+    private static final int RESPONSE_TIMEOUT_MS = 200;
     private static final byte[] TLS_HELLO = {0x16, 3, 1, 2, 0, 1, 0, 1, (byte) 0xfc, 3, 3};
 
     private static RawKafkaClient connect() throws IOException {
-        return new RawKafkaClient(cluster().cluster.node(1).kafkaAddress().orElseThrow());
+        return new RawKafkaClient(cluster().node(1).kafkaAddress().orElseThrow());
     }
 
     @Test
-    void whatIsNoRequestEndsItsConnectionAndEachKindIsLoggedOnceWithItsHost() throws Exception {
+    void garbageClosesItsConnectionAndEachKindIsLoggedOnceWithItsHost() throws Exception {
         Random random = new Random(42);
-        List<byte[]> wrong = new ArrayList<>(List.of(
+        List<byte[]> invalid = new ArrayList<>(List.of(
                 TLS_HELLO,
                 "GET / HTTP/1.1\r\n\r\n".getBytes(US_ASCII),
                 ByteBuffer.allocate(4).putInt(Integer.MAX_VALUE).array(),
                 ByteBuffer.allocate(4).putInt(-1).array(),
-                asking((short) 9_999, (short) 0),
-                asking(ApiKeys.FETCH.id, (short) 99),
-                asking(ApiKeys.PRODUCE.id, (short) 0)));
+                header((short) 9_999, (short) 0),
+                header(ApiKeys.FETCH.id, (short) 99),
+                header(ApiKeys.PRODUCE.id, (short) 0)));
         for (int i = 0; i < 50; i++) {
             byte[] noise = new byte[1 + random.nextInt(200)];
             random.nextBytes(noise);
-            wrong.add(framed(noise));
+            invalid.add(framed(noise));
         }
 
-        for (byte[] bytes : wrong) {
+        for (byte[] bytes : invalid) {
             try (RawKafkaClient client = connect()) {
                 client.out.write(bytes);
                 assertThat(client.isClosed()).isTrue();
@@ -72,8 +72,8 @@ class HostileKafkaClientsTest extends AttackedNode {
                 client.out.write(0);
             }
 
-            everythingIsAsBefore();
-            listen();
+            assertNothingLeaked();
+            recordBaseline();
         } finally {
             for (RawKafkaClient client : clients) {
                 client.close();
@@ -81,9 +81,9 @@ class HostileKafkaClientsTest extends AttackedNode {
         }
     }
 
-    /** Whatever a request says: it is answered, or its connection is closed, and no handler fails. */
+    /** No handler may fail, whatever the request contains. */
     @Test
-    void alteredRequestsAreAnsweredOrCutOff() throws Exception {
+    void corruptedRequestsGetAResponseOrCloseTheConnection() throws Exception {
         Random random = new Random(7);
         for (ApiKeys api : ApiKeys.clientApis()) {
             for (int round = 0; round < ROUNDS; round++) {
@@ -99,17 +99,17 @@ class HostileKafkaClientsTest extends AttackedNode {
                     request[random.nextInt(request.length)] = (byte) random.nextInt(256);
                 }
                 try (RawKafkaClient client = connect()) {
-                    client.setPatience(MOST_WAIT_MS);
+                    client.setTimeout(RESPONSE_TIMEOUT_MS);
                     client.send(api, version, 7, request);
                     client.in.readInt();
                 } catch (EOFException | SocketException | SocketTimeoutException closed) {
-                    // Cut off, or it asked to wait for long.
+                    // The node closed the connection, or the request has a long wait time.
                 }
             }
         }
     }
 
-    private static byte[] asking(short api, short version) {
+    private static byte[] header(short api, short version) {
         return framed(ByteBuffer.allocate(10)
                 .putShort(api)
                 .putShort(version)

@@ -15,10 +15,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Kafka's own clients for the nodes of a test cluster. Each knows one node at first. */
+/** Kafka's own clients for the nodes of a test cluster. Each bootstraps from one node. */
 record KafkaAccess(TestCluster nodes) {
-    static final Duration DEADLINE = Duration.ofSeconds(60);
-
     Admin admin(int node) {
         return Admin.create(settings(node, Map.of()));
     }
@@ -28,11 +26,15 @@ record KafkaAccess(TestCluster nodes) {
     }
 
     KafkaConsumer<String, String> consumer(int node, Map<String, Object> settings) {
-        return new KafkaConsumer<>(settings(node, settings), new StringDeserializer(), new StringDeserializer());
+        Map<String, Object> all = settings(node, settings);
+        // Closing a consumer waits for its pending fetch.
+        all.putIfAbsent("fetch.max.wait.ms", 50);
+        return new KafkaConsumer<>(all, new StringDeserializer(), new StringDeserializer());
     }
 
     Map<String, Object> settings(int node, Map<String, Object> more) {
         Map<String, Object> all = new HashMap<>(more);
+        all.putIfAbsent("retry.backoff.ms", 20);
         all.put(
                 "bootstrap.servers",
                 nodes.node(node).kafkaAddress().map(NodeAddress::toString).orElseThrow());
@@ -40,13 +42,13 @@ record KafkaAccess(TestCluster nodes) {
     }
 
     static <T> T get(Future<T> future) throws Exception {
-        return future.get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
+        return future.get(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
-    /** Polls until there are as many records; returns fewer after the deadline. */
+    /** Polls until it has this many records. Returns fewer after a timeout. */
     static <K, V> List<ConsumerRecord<K, V>> read(KafkaConsumer<K, V> consumer, int count) {
         List<ConsumerRecord<K, V>> read = new ArrayList<>();
-        long deadline = System.nanoTime() + DEADLINE.toNanos();
+        long deadline = System.nanoTime() + TestCluster.TIMEOUT.toNanos();
         while (read.size() < count && System.nanoTime() < deadline) {
             consumer.poll(Duration.ofMillis(200)).forEach(read::add);
         }

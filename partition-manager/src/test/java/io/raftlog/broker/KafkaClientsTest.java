@@ -1,11 +1,10 @@
 package io.raftlog.broker;
 
-import static io.raftlog.broker.KafkaAccess.DEADLINE;
 import static io.raftlog.broker.KafkaAccess.get;
 import static io.raftlog.broker.KafkaAccess.read;
+import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.record.RecordBatch;
 import io.raftlog.tier.Slow;
@@ -71,8 +70,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KafkaClientsTest {
     private static final int NODES = 4;
     private static final int PARTITIONS = 3;
-    /** Nodes agree on a time between their clocks; here all have the same one. */
-    private static final long CLOCKS_DIFFER_MS = 1_000;
+    /** Cluster time is derived from heartbeats, so it can differ a little from the system clock. */
+    private static final long MAX_CLOCK_SKEW_MS = 1_000;
 
     private static TestCluster nodes;
     private static KafkaAccess kafka;
@@ -82,18 +81,12 @@ class KafkaClientsTest {
 
     @BeforeAll
     static void start() throws Exception {
-        nodes = new TestCluster(
-                        folder,
-                        3,
-                        NODES,
-                        Map.of(
-                                "kafka.listen",
-                                "127.0.0.1:0",
-                                "auto.create.topics.enable",
-                                "true",
-                                "default.partitions",
-                                "3"))
+        nodes = new TestCluster(folder, 3)
+                .withKafka()
+                .with(TestCluster.STEADY_LEADERS)
+                .with(Map.of("auto.create.topics.enable", "true", "default.partitions", "3"))
                 .start(NODES);
+        nodes.awaitStable();
         kafka = new KafkaAccess(nodes);
     }
 
@@ -103,15 +96,17 @@ class KafkaClientsTest {
     }
 
     @Test
-    void whatOneProducerSendsAnyNodeLeadsTo() throws Exception {
+    void clientsCanBootstrapFromAnyNode() throws Exception {
         List<String> sent = IntStream.range(0, 300).mapToObj(i -> "value " + i).toList();
 
         for (int node = 1; node <= NODES; node++) {
-            String topic = "asked-of-" + node;
+            String topic = "partition-of-" + node;
             List<RecordMetadata> written = new ArrayList<>();
             try (KafkaProducer<String, String> producer = kafka.producer(node, Map.of())) {
-                for (String value : sent) {
-                    written.add(get(producer.send(new ProducerRecord<>(topic, value, value))));
+                for (var result : sent.stream()
+                        .map(value -> producer.send(new ProducerRecord<>(topic, value, value)))
+                        .toList()) {
+                    written.add(get(result));
                 }
             }
 
@@ -135,7 +130,7 @@ class KafkaClientsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"classic", "consumer"})
-    void theMembersOfAGroupReadEverythingOnceAndTheNextGoesOnWhereTheyStopped(String protocol) throws Exception {
+    void aGroupReadsEveryRecordOnceAndResumesAtItsCommittedOffsets(String protocol) throws Exception {
         String topic = "read-by-" + protocol;
         try (KafkaProducer<String, String> producer = kafka.producer(1, Map.of("compression.type", "lz4"))) {
             for (int i = 0; i < 200; i++) {
@@ -164,7 +159,7 @@ class KafkaClientsTest {
 
     /** As Kafka Streams, Connect and MirrorMaker create theirs. */
     @Test
-    void aTopicIsCreatedAsKafkasToolsAskAndTheAnswerSaysWhatItIs() throws Exception {
+    void createTopicsAcceptsTheSettingsOfKafkasToolsAndDescribesTheResult() throws Exception {
         Map<String, String> ofStreams =
                 Map.of("message.timestamp.type", "CreateTime", "cleanup.policy", "delete", "segment.bytes", "52428800");
         try (Admin admin = kafka.admin(1)) {
@@ -185,6 +180,7 @@ class KafkaClientsTest {
                     .hasMessageContaining("on disk on 2 of 3 replicas");
         }
         try (Admin admin = kafka.admin(4)) {
+            nodes.awaitStable();
             var pages = new DescribeTopicsOptions().partitionSizeLimitPerResponse(2);
             Map<String, TopicDescription> described = get(
                     admin.describeTopics(List.of("mirrored", "streamed"), pages).allTopicNames());
@@ -198,7 +194,7 @@ class KafkaClientsTest {
     }
 
     @Test
-    void newPartitionsAreWhereTheirCreatorSays() throws Exception {
+    void newPartitionsFollowExplicitAssignments() throws Exception {
         try (Admin admin = kafka.admin(4)) {
             get(admin.createTopics(List.of(
                             new NewTopic("placed", Map.of(0, List.of(4, 2, 1), 1, List.of(3, 1, 2))),
@@ -207,8 +203,8 @@ class KafkaClientsTest {
             get(admin.createPartitions(Map.of("placed", NewPartitions.increaseTo(3, List.of(List.of(2, 3, 4)))))
                     .all());
 
-            // The node that is asked may not have heard of the new partition yet.
-            await().atMost(DEADLINE)
+            // The node that serves the request may not know the new partition yet.
+            eventually()
                     .untilAsserted(() -> assertThat(described(admin, "placed").partitions())
                             .extracting(partition ->
                                     partition.replicas().stream().map(Node::id).toList())
@@ -221,9 +217,9 @@ class KafkaClientsTest {
     void everyNodeDescribesTheQuorumAsItsLeaderSeesIt() throws Exception {
         for (int node = 1; node <= NODES; node++) {
             try (var client = new RawKafkaClient(nodes.node(node).kafkaAddress().orElseThrow())) {
-                await().atMost(DEADLINE).untilAsserted(() -> {
+                eventually().untilAsserted(() -> {
                     var request = DescribeQuorumRequest.singletonRequest(Topic.CLUSTER_METADATA_TOPIC_PARTITION);
-                    var quorum = ((DescribeQuorumResponse) client.ask(ApiKeys.DESCRIBE_QUORUM, (short) 2, request))
+                    var quorum = ((DescribeQuorumResponse) client.call(ApiKeys.DESCRIBE_QUORUM, (short) 2, request))
                             .data()
                             .topics()
                             .get(0)
@@ -261,9 +257,11 @@ class KafkaClientsTest {
             get(admin.createPartitions(Map.of("purged", NewPartitions.increaseTo(2)))
                     .all());
 
+            nodes.awaitStable();
             assertThat(upToTheEnd.lowWatermark()).isEqualTo(3);
             assertThat(described(admin, "purged").partitions()).hasSize(2);
             get(admin.deleteTopics(TopicCollection.ofTopicIds(List.of(id))).all());
+            nodes.awaitStable();
             assertThat(get(admin.listTopics().names())).doesNotContain("purged");
             assertThatThrownBy(() -> get(admin.deleteTopics(TopicCollection.ofTopicIds(List.of(id)))
                             .all()))
@@ -289,6 +287,7 @@ class KafkaClientsTest {
                                     alter("segment.ms", "", AlterConfigOp.OpType.DELETE))))
                     .all());
 
+            nodes.awaitStable();
             Map<ConfigResource, Config> shown =
                     get(admin.describeConfigs(List.of(topic, node)).all());
             assertThat(of(shown, topic).entries())
@@ -304,10 +303,11 @@ class KafkaClientsTest {
     }
 
     @Test
-    void aReplicaMovesToAnotherNodeAndThatNodeHoldsItThen() throws Exception {
+    void aReassignmentMovesAReplicaToAnotherNode() throws Exception {
         TopicPartition partition = new TopicPartition("moved", 0);
         try (Admin admin = kafka.admin(3)) {
             get(admin.createTopics(List.of(new NewTopic("moved", 1, (short) 3))).all());
+            nodes.awaitStable();
             List<Integer> before = replicas(admin, "moved");
             int free = IntStream.rangeClosed(1, NODES)
                     .filter(node -> !before.contains(node))
@@ -318,7 +318,7 @@ class KafkaClientsTest {
             get(admin.alterPartitionReassignments(Map.of(partition, Optional.of(new NewPartitionReassignment(target))))
                     .all());
 
-            await().atMost(DEADLINE).untilAsserted(() -> {
+            eventually().untilAsserted(() -> {
                 assertThat(get(admin.listPartitionReassignments().reassignments()))
                         .isEmpty();
                 assertThat(replicas(admin, "moved")).containsExactlyInAnyOrderElementsOf(target);
@@ -334,7 +334,7 @@ class KafkaClientsTest {
     }
 
     @Test
-    void theLargestRecordPassesWhereTheTopicTakesItAndIsRefusedElsewhere() throws Exception {
+    void theLargestRecordIsAcceptedOnlyByATopicThatAllowsIt() throws Exception {
         byte[] largest = new byte[RecordBatch.MAX_BYTES - 100];
         new Random(1).nextBytes(largest);
         try (Admin admin = kafka.admin(1)) {
@@ -343,6 +343,7 @@ class KafkaClientsTest {
                             new NewTopic("usual", 1, (short) 3)))
                     .all());
         }
+        nodes.awaitStable();
         Map<String, Object> large = Map.of("max.request.size", 20 << 20, "buffer.memory", 64 << 20);
         try (var producer = new KafkaProducer<>(
                         kafka.settings(1, large), new ByteArraySerializer(), new ByteArraySerializer());
@@ -364,12 +365,13 @@ class KafkaClientsTest {
     }
 
     @Test
-    void recordsGetTheTimeOfTheirAppendWhereTheTopicSaysSo() throws Exception {
+    void logAppendTimeReplacesTheProducersTimestamp() throws Exception {
         try (Admin admin = kafka.admin(1)) {
             get(admin.createTopics(List.of(new NewTopic("stamped", 1, (short) 3)
                             .configs(Map.of("message.timestamp.type", "LogAppendTime"))))
                     .all());
         }
+        nodes.awaitStable();
         long before = System.currentTimeMillis();
         RecordMetadata sent;
         try (KafkaProducer<String, String> producer = kafka.producer(1, Map.of("compression.type", "zstd"))) {
@@ -384,42 +386,44 @@ class KafkaClientsTest {
                 assertThat(record.timestampType()).isEqualTo(TimestampType.LOG_APPEND_TIME);
                 assertThat(record.timestamp())
                         .isEqualTo(sent.timestamp())
-                        .isBetween(before - CLOCKS_DIFFER_MS, System.currentTimeMillis() + CLOCKS_DIFFER_MS);
+                        .isBetween(before - MAX_CLOCK_SKEW_MS, System.currentTimeMillis() + MAX_CLOCK_SKEW_MS);
             });
         }
     }
 
     @Test
-    void whatKafkasToolsAskAPartitionOrANodeIsAnswered() throws Exception {
-        TopicPartition asked = new TopicPartition("asked", 0);
+    void adminRequestsAboutPartitionsAndNodesAreServed() throws Exception {
+        TopicPartition partition = new TopicPartition("inspected", 0);
         ConfigResource.Type topic = ConfigResource.Type.TOPIC;
         try (Admin admin = kafka.admin(4);
                 KafkaProducer<String, String> producer = kafka.producer(1, Map.of())) {
-            get(admin.createTopics(List.of(new NewTopic("asked", 1, (short) 3))).all());
+            get(admin.createTopics(List.of(new NewTopic("inspected", 1, (short) 3)))
+                    .all());
+            nodes.awaitStable();
             for (int i = 0; i < 3; i++) {
-                get(producer.send(new ProducerRecord<>("asked", "key", "value")));
+                get(producer.send(new ProducerRecord<>("inspected", "key", "value")));
             }
 
-            assertThat(get(admin.describeProducers(List.of(asked)).partitionResult(asked))
+            assertThat(get(admin.describeProducers(List.of(partition)).partitionResult(partition))
                             .activeProducers())
                     .singleElement()
                     .satisfies(state -> assertThat(state.lastSequence()).isEqualTo(2));
             assertThat(get(admin.electLeaders(ElectionType.PREFERRED, null).partitions())
                             .values())
                     .allSatisfy(failure -> assertThat(failure).isEmpty());
-            assertThat(get(admin.electLeaders(ElectionType.UNCLEAN, Set.of(asked))
+            assertThat(get(admin.electLeaders(ElectionType.UNCLEAN, Set.of(partition))
                                     .partitions())
-                            .get(asked))
+                            .get(partition))
                     .hasValueSatisfying(failure -> assertThat(failure).isInstanceOf(ElectionNotNeededException.class));
             assertThat(get(admin.listConfigResources(Set.of(topic), new ListConfigResourcesOptions())
                             .all()))
-                    .contains(new ConfigResource(topic, "asked"));
+                    .contains(new ConfigResource(topic, "inspected"));
             assertThatThrownBy(() -> get(admin.unregisterBroker(1).all())).hasMessageContaining("replicas");
         }
     }
 
     @Test
-    void whatIsNotHereIsRefusedAsKafkaRefusesWhatIsSwitchedOff() throws Exception {
+    void unsupportedFeaturesBehaveAsIfDisabledInKafka() throws Exception {
         try (Admin admin = kafka.admin(1)) {
             assertThatThrownBy(
                             () -> get(admin.describeAcls(AclBindingFilter.ANY).values()))
@@ -441,8 +445,8 @@ class KafkaClientsTest {
         return of(get(admin.describeTopics(List.of(topic)).allTopicNames()), topic);
     }
 
-    private static <K, V> V of(Map<K, V> answers, K asked) {
-        return Objects.requireNonNull(answers.get(asked));
+    private static <K, V> V of(Map<K, V> results, K key) {
+        return Objects.requireNonNull(results.get(key));
     }
 
     private static AlterConfigOp alter(String key, String value, AlterConfigOp.OpType type) {

@@ -20,13 +20,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The position of Kafka's consumer when its records and their leader are gone. */
-@Slow("a node that restarts")
+@Slow("restarts a node")
 class KafkaOffsetsTest {
     private static final TopicPartition QUIET = new TopicPartition("quiet", 0);
 
     @Test
-    void aGroupGoesOnAtItsOffsetAfterItsRecordsAreDeletedAndTheLeaderChanges(@TempDir Path folder) throws Exception {
-        try (TestCluster nodes = new TestCluster(folder, 1, 1, Map.of("kafka.listen", "127.0.0.1:0")).start()) {
+    void aGroupResumesAtItsOffsetAfterItsRecordsAreDeletedAndTheLeaderChanges(@TempDir Path folder) throws Exception {
+        try (TestCluster nodes = new TestCluster(folder, 1).withKafka().start()) {
             KafkaAccess kafka = new KafkaAccess(nodes);
             try (Admin admin = kafka.admin(1)) {
                 get(admin.createTopics(List.of(new NewTopic(QUIET.topic(), 1, (short) 1)))

@@ -1,14 +1,13 @@
 package io.raftlog.broker;
 
+import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.model.NodeAddress;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -37,10 +36,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kafka's protocol byte by byte: every request in every version, and bytes that are none. */
+/** Kafka's protocol byte by byte: every request in every version, and invalid bytes. */
 class KafkaProtocolTest {
-    private static final Duration DEADLINE = Duration.ofSeconds(30);
-
     private static TestCluster nodes;
 
     @TempDir
@@ -48,22 +45,15 @@ class KafkaProtocolTest {
 
     @BeforeAll
     static void start() throws Exception {
-        nodes = new TestCluster(
-                        folder,
-                        1,
-                        1,
-                        Map.of(
-                                "kafka.listen",
-                                "127.0.0.1:0",
-                                "auto.create.topics.enable",
-                                "true",
-                                "default.replication.factor",
-                                "1"))
+        nodes = new TestCluster(folder, 1)
+                .withKafka()
+                .with(TestCluster.STEADY_LEADERS)
+                .with(Map.of("auto.create.topics.enable", "true", "default.replication.factor", "1"))
                 .start();
-        await().atMost(DEADLINE).until(() -> {
+        eventually().until(() -> {
             try (RawKafkaClient client = connect()) {
                 var metadata =
-                        client.ask(ApiKeys.METADATA, ApiKeys.METADATA.latestVersion(), RawKafkaClient.metadata());
+                        client.call(ApiKeys.METADATA, ApiKeys.METADATA.latestVersion(), RawKafkaClient.metadata());
                 return metadata.errorCounts().keySet().equals(Set.of(Errors.NONE));
             }
         });
@@ -79,10 +69,10 @@ class KafkaProtocolTest {
     }
 
     @Test
-    void everyRequestIsAnsweredInEveryVersionThatTheNodeNames() throws Exception {
+    void everyAdvertisedRequestVersionIsServed() throws Exception {
         ApiVersionsResponseData offered;
         try (RawKafkaClient client = connect()) {
-            offered = ((ApiVersionsResponse) client.ask(
+            offered = ((ApiVersionsResponse) client.call(
                             ApiKeys.API_VERSIONS,
                             (short) 4,
                             new ApiVersionsRequestData()
@@ -98,9 +88,9 @@ class KafkaProtocolTest {
                 try (RawKafkaClient client = connect()) {
                     AbstractResponse response;
                     try {
-                        response = client.ask(key, version, RawKafkaClient.request(key));
+                        response = client.call(key, version, RawKafkaClient.request(key));
                     } catch (UnsupportedVersionException lacksAField) {
-                        response = client.ask(key, version, key.messageType.newRequest());
+                        response = client.call(key, version, key.messageType.newRequest());
                     }
                     assertThat(response.errorCounts())
                             .as("%s version %d", key, version)
@@ -111,7 +101,7 @@ class KafkaProtocolTest {
     }
 
     @Test
-    void aClientOfTheFutureIsToldWhatThereIsInVersionZero() throws Exception {
+    void anUnknownApiVersionsVersionGetsAVersionZeroResponse() throws Exception {
         try (RawKafkaClient client = connect()) {
             client.out.writeInt(10 + 4 + 1);
             client.out.writeShort(ApiKeys.API_VERSIONS.id);
@@ -120,10 +110,10 @@ class KafkaProtocolTest {
             client.out.writeShort(4);
             client.out.writeBytes("test");
             client.out.writeByte(0); // No tagged fields.
-            var told = (ApiVersionsResponse) client.receive(ApiKeys.API_VERSIONS, (short) 0, 7);
+            var response = (ApiVersionsResponse) client.receive(ApiKeys.API_VERSIONS, (short) 0, 7);
 
-            assertThat(told.data().errorCode()).isEqualTo(Errors.UNSUPPORTED_VERSION.code());
-            assertThat(told.apiVersion(ApiKeys.API_VERSIONS.id)).isNotNull();
+            assertThat(response.data().errorCode()).isEqualTo(Errors.UNSUPPORTED_VERSION.code());
+            assertThat(response.apiVersion(ApiKeys.API_VERSIONS.id)).isNotNull();
         }
     }
 
@@ -133,10 +123,10 @@ class KafkaProtocolTest {
         created.topics()
                 .add(new CreatableTopic().setName("led").setNumPartitions(10).setReplicationFactor((short) 1));
         try (RawKafkaClient client = connect()) {
-            client.ask(ApiKeys.CREATE_TOPICS, (short) 7, created);
-            // All topics: such an answer does not wait for leaders.
+            client.call(ApiKeys.CREATE_TOPICS, (short) 7, created);
+            // All topics: such a response does not wait for leaders.
             var metadata = (MetadataResponse)
-                    client.ask(ApiKeys.METADATA, (short) 12, new MetadataRequestData().setTopics(null));
+                    client.call(ApiKeys.METADATA, (short) 12, new MetadataRequestData().setTopics(null));
 
             assertThat(metadata.errors()).isEmpty();
             assertThat(metadata.topicMetadata())
@@ -147,9 +137,9 @@ class KafkaProtocolTest {
         }
     }
 
-    /** The first waits for records that nobody writes; the second could be answered at once. */
+    /** The fetch waits for records that are never written. The metadata request could complete immediately. */
     @Test
-    void answersComeInTheOrderOfTheRequests() throws Exception {
+    void responsesKeepTheOrderOfTheRequests() throws Exception {
         short fetch = 12;
         short metadata = 9;
         try (RawKafkaClient client = connect()) {
@@ -167,7 +157,7 @@ class KafkaProtocolTest {
         }
     }
 
-    /** Together they are more than a partition replicates at a time, and more than a connection may have in flight. */
+    /** Together the batches are more than a partition replicates at a time, and more than a connection may have in flight. */
     @Test
     void aProducerThatRunsAheadIsSlowedDownAndItsBatchesKeepTheirOrder() throws Exception {
         short produce = 12;
@@ -198,28 +188,27 @@ class KafkaProtocolTest {
 
     @Test
     void aConnectionBeyondTheLimitIsClosedUntilAnotherEnds(@TempDir Path own) throws Exception {
-        var settings = Map.of("kafka.listen", "127.0.0.1:0", "max.connections.per.ip", "1");
-        try (TestCluster limited = new TestCluster(own, 1, 1, settings).start()) {
+        var settings = Map.of("max.connections.per.ip", "1");
+        try (TestCluster limited =
+                new TestCluster(own, 1).withKafka().with(settings).start()) {
             NodeAddress address = limited.node(1).kafkaAddress().orElseThrow();
             try (RawKafkaClient first = new RawKafkaClient(address);
                     RawKafkaClient second = new RawKafkaClient(address)) {
                 assertThat(second.isClosed()).isTrue();
-                assertThat(first.ask(ApiKeys.API_VERSIONS, (short) 0, new ApiVersionsRequestData()))
+                assertThat(first.call(ApiKeys.API_VERSIONS, (short) 0, new ApiVersionsRequestData()))
                         .isNotNull();
             }
 
-            await().atMost(DEADLINE)
-                    .ignoreExceptionsInstanceOf(IOException.class)
-                    .until(() -> {
-                        try (RawKafkaClient next = new RawKafkaClient(address)) {
-                            return next.ask(ApiKeys.API_VERSIONS, (short) 0, new ApiVersionsRequestData()) != null;
-                        }
-                    });
+            eventually().ignoreExceptionsInstanceOf(IOException.class).until(() -> {
+                try (RawKafkaClient next = new RawKafkaClient(address)) {
+                    return next.call(ApiKeys.API_VERSIONS, (short) 0, new ApiVersionsRequestData()) != null;
+                }
+            });
         }
     }
 
     @Test
-    void whatIsNoRequestEndsItsConnectionAndNothingElse() throws Exception {
+    void garbageClosesOnlyItsOwnConnection() throws Exception {
         Random random = new Random(42);
         for (int i = 0; i < 50; i++) {
             byte[] noise = new byte[1 + random.nextInt(200)];
@@ -238,14 +227,14 @@ class KafkaProtocolTest {
         }
 
         try (RawKafkaClient client = connect()) {
-            assertThat(client.ask(ApiKeys.METADATA, (short) 9, RawKafkaClient.metadata())
+            assertThat(client.call(ApiKeys.METADATA, (short) 9, RawKafkaClient.metadata())
                             .errorCounts())
                     .containsOnlyKeys(Errors.NONE);
         }
     }
 
     @Test
-    void clientsThatAnnounceLargeRequestsAndStallDelayNobody() throws Exception {
+    void clientsThatAnnounceLargeRequestsAndStallDoNotDelayOthers() throws Exception {
         short produce = 12;
         short fetch = 12;
         ByteBuffer batch = MemoryNode.batch(900_000);
@@ -259,12 +248,12 @@ class KafkaProtocolTest {
             }
 
             for (int i = 0; i < 20; i++) {
-                assertThat(client.ask(ApiKeys.PRODUCE, produce, produce(batch)).errorCounts())
+                assertThat(client.call(ApiKeys.PRODUCE, produce, produce(batch)).errorCounts())
                         .containsOnlyKeys(Errors.NONE);
             }
             var all = (FetchRequestData) RawKafkaClient.request(ApiKeys.FETCH);
             all.setMaxBytes(8 << 20).topics().get(0).partitions().get(0).setPartitionMaxBytes(8 << 20);
-            var fetched = (FetchResponse) client.ask(ApiKeys.FETCH, fetch, all);
+            var fetched = (FetchResponse) client.call(ApiKeys.FETCH, fetch, all);
 
             assertThat(fetched.data()
                             .responses()

@@ -1,14 +1,12 @@
 package io.raftlog.broker;
 
+import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
@@ -42,26 +40,24 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What producers do wrong in transactions, in both versions of the protocol. Each gets the error that Kafka has for it, and
- * readers of committed records wait for none of them.
+ * Misbehaving producers, in both versions of the transaction protocol. Each gets Kafka's error code, and none blocks read_committed consumers.
  */
 @Slow("transactions wait for their timeouts")
 class KafkaTransactionErrorsTest {
-    private static final Duration DEADLINE = Duration.ofSeconds(30);
-    /** The default of Flink's sink, and the longest that a node takes by default. */
-    private static final int LONG_MS = 3_600_000;
+    /** The default of Flink's sink, and the default maximum of a node. */
+    private static final int MAX_TIMEOUT_MS = 3_600_000;
 
     private static TestCluster nodes;
 
     @TempDir
     private static Path folder;
 
-    /** The versions of requests that clients take together. */
+    /** The request versions of a transaction protocol. */
     private enum Protocol {
         /** KIP-98. */
-        FIRST(11, 4),
+        V1(11, 4),
         /** KIP-890. */
-        SECOND(12, 5);
+        V2(12, 5);
 
         final short produce;
         final short end;
@@ -74,7 +70,10 @@ class KafkaTransactionErrorsTest {
 
     @BeforeAll
     static void start() throws Exception {
-        nodes = new TestCluster(folder, 1, 1, Map.of("kafka.listen", "127.0.0.1:0")).start();
+        nodes = new TestCluster(folder, 1)
+                .withKafka()
+                .with(TestCluster.STEADY_LEADERS)
+                .start();
     }
 
     @AfterAll
@@ -84,12 +83,12 @@ class KafkaTransactionErrorsTest {
 
     @ParameterizedTest
     @EnumSource
-    void aProducerThatWasReplacedWritesAndEndsNothing(Protocol protocol) throws Exception {
+    void aFencedProducerCanNeitherWriteNorEndItsTransaction(Protocol protocol) throws Exception {
         String topic = create("replaced-" + protocol);
-        try (Producer old = new Producer(protocol, topic, LONG_MS)) {
+        try (Producer old = new Producer(protocol, topic, MAX_TIMEOUT_MS)) {
             old.add();
             assertThat(old.write()).isEqualTo(Errors.NONE);
-            try (Producer successor = new Producer(protocol, topic, LONG_MS)) {
+            try (Producer successor = new Producer(protocol, topic, MAX_TIMEOUT_MS)) {
                 successor.add();
                 assertThat(successor.write()).isEqualTo(Errors.NONE);
 
@@ -99,7 +98,7 @@ class KafkaTransactionErrorsTest {
                 assertThat(successor.end(true)).isEqualTo(Errors.NONE);
             }
         }
-        assertNobodyWaits(topic);
+        awaitNoOpenTransaction(topic);
     }
 
     @ParameterizedTest
@@ -109,52 +108,50 @@ class KafkaTransactionErrorsTest {
         try (Producer slow = new Producer(protocol, topic, 1)) {
             slow.add();
             slow.write();
-            assertNobodyWaits(topic);
+            awaitNoOpenTransaction(topic);
 
             assertThat(slow.write()).isEqualTo(Errors.INVALID_PRODUCER_EPOCH);
             assertThat(slow.end(true)).isEqualTo(Errors.PRODUCER_FENCED);
-            if (protocol == Protocol.SECOND) {
+            if (protocol == Protocol.V2) {
                 assertThat(slow.end(false)).isEqualTo(Errors.NONE);
                 assertThat(slow.write()).isEqualTo(Errors.NONE);
             }
         }
-        assertNobodyWaits(topic);
+        awaitNoOpenTransaction(topic);
     }
 
     @ParameterizedTest
     @EnumSource
-    void aBatchThatComesAfterTheEndBeginsNoTransaction(Protocol protocol) throws Exception {
+    void aBatchThatArrivesAfterTheCommitOpensNoTransaction(Protocol protocol) throws Exception {
         String topic = create("late-" + protocol);
-        try (Producer producer = new Producer(protocol, topic, LONG_MS)) {
+        try (Producer producer = new Producer(protocol, topic, MAX_TIMEOUT_MS)) {
             producer.add();
             assertThat(producer.write()).isEqualTo(Errors.NONE);
             ProduceRequestData late = producer.batch();
             assertThat(producer.end(true)).isEqualTo(Errors.NONE);
 
-            assertThat(producer.ask(ApiKeys.PRODUCE, protocol.produce, late))
-                    .isEqualTo(
-                            protocol == Protocol.FIRST ? Errors.TRANSACTION_ABORTABLE : Errors.INVALID_PRODUCER_EPOCH);
+            assertThat(producer.call(ApiKeys.PRODUCE, protocol.produce, late))
+                    .isEqualTo(protocol == Protocol.V1 ? Errors.TRANSACTION_ABORTABLE : Errors.INVALID_PRODUCER_EPOCH);
         }
-        assertNobodyWaits(topic);
+        awaitNoOpenTransaction(topic);
     }
 
-    /** In the first version, nothing tells it from the end of the next transaction. */
+    /** In V1 a duplicate cannot be distinguished from the commit of the next transaction. */
     @Test
     void aCommitThatArrivesTwiceDoesNotEndTheNextTransaction() throws Exception {
         String topic = create("twice");
-        try (Producer producer = new Producer(Protocol.SECOND, topic, LONG_MS)) {
+        try (Producer producer = new Producer(Protocol.V2, topic, MAX_TIMEOUT_MS)) {
             producer.write();
             EndTxnRequestData commit = producer.endRequest(true);
             assertThat(producer.end(true)).isEqualTo(Errors.NONE);
             assertThat(producer.write()).isEqualTo(Errors.NONE);
 
-            assertThat(producer.ask(ApiKeys.END_TXN, Protocol.SECOND.end, commit))
-                    .isEqualTo(Errors.PRODUCER_FENCED);
+            assertThat(producer.call(ApiKeys.END_TXN, Protocol.V2.end, commit)).isEqualTo(Errors.PRODUCER_FENCED);
 
             assertThat(producer.write()).isEqualTo(Errors.NONE);
             assertThat(producer.end(false)).isEqualTo(Errors.NONE);
         }
-        assertNobodyWaits(topic);
+        awaitNoOpenTransaction(topic);
     }
 
     @ParameterizedTest
@@ -162,7 +159,7 @@ class KafkaTransactionErrorsTest {
     void aDeletedTopicLeavesTheTransaction(Protocol protocol) throws Exception {
         String kept = create("kept-" + protocol);
         String deleted = create("deleted-" + protocol);
-        try (Producer producer = new Producer(protocol, kept, LONG_MS)) {
+        try (Producer producer = new Producer(protocol, kept, MAX_TIMEOUT_MS)) {
             producer.add();
             assertThat(producer.write()).isEqualTo(Errors.NONE);
             producer.topic = deleted;
@@ -170,49 +167,49 @@ class KafkaTransactionErrorsTest {
             producer.sequence = 0;
             assertThat(producer.write()).isEqualTo(Errors.NONE);
 
-            producer.ask(
+            producer.call(
                     ApiKeys.DELETE_TOPICS,
                     (short) 5,
                     new DeleteTopicsRequestData()
                             .setTopicNames(List.of(deleted))
-                            .setTimeoutMs(LONG_MS));
+                            .setTimeoutMs(MAX_TIMEOUT_MS));
 
             assertThat(producer.write()).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
             assertThat(producer.end(true)).isEqualTo(Errors.NONE);
         }
-        assertNobodyWaits(kept);
-        assertNobodyWaits(create(deleted));
+        awaitNoOpenTransaction(kept);
+        awaitNoOpenTransaction(create(deleted));
     }
 
     @Test
     void aPartitionMayBeAddedTwice() throws Exception {
         String topic = create("added-twice");
-        try (Producer producer = new Producer(Protocol.FIRST, topic, LONG_MS)) {
+        try (Producer producer = new Producer(Protocol.V1, topic, MAX_TIMEOUT_MS)) {
             producer.add();
             producer.add();
             assertThat(producer.write()).isEqualTo(Errors.NONE);
             assertThat(producer.end(true)).isEqualTo(Errors.NONE);
         }
-        assertNobodyWaits(topic);
+        awaitNoOpenTransaction(topic);
     }
 
     @ParameterizedTest
     @EnumSource
-    void aProducerThatNobodyKnowsIsRefused(Protocol protocol) throws Exception {
+    void anUnknownProducerIsRefused(Protocol protocol) throws Exception {
         String topic = create("unknown-" + protocol);
-        try (Producer producer = new Producer(protocol, topic, LONG_MS)) {
+        try (Producer producer = new Producer(protocol, topic, MAX_TIMEOUT_MS)) {
             producer.id = 1L << 40;
             assertThat(producer.write()).isEqualTo(Errors.INVALID_PRODUCER_ID_MAPPING);
             assertThat(producer.end(true)).isEqualTo(Errors.INVALID_PRODUCER_ID_MAPPING);
         }
-        assertNobodyWaits(topic);
+        awaitNoOpenTransaction(topic);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 3_600_001})
-    void aTimeoutThatIsNoneOrTooLongIsRefused(int timeoutMs) throws Exception {
+    void aTimeoutOutOfRangeIsRefused(int timeoutMs) throws Exception {
         try (RawKafkaClient client = connect()) {
-            assertThat(client.ask(
+            assertThat(client.call(
                                     ApiKeys.INIT_PRODUCER_ID,
                                     (short) 5,
                                     new InitProducerIdRequestData()
@@ -225,15 +222,15 @@ class KafkaTransactionErrorsTest {
 
     /** kafkajs keeps its sequence, and fails for good after any error that it does not retry. */
     @Test
-    void aProducerGoesOnInATopicThatWasCreatedAgain() throws Exception {
+    void aProducerContinuesInARecreatedTopic() throws Exception {
         String topic = create("again");
-        try (Producer producer = new Producer(Protocol.FIRST, topic, LONG_MS)) {
+        try (Producer producer = new Producer(Protocol.V1, topic, MAX_TIMEOUT_MS)) {
             producer.add();
             assertThat(producer.write()).isEqualTo(Errors.NONE);
-            producer.ask(
+            producer.call(
                     ApiKeys.DELETE_TOPICS,
                     (short) 5,
-                    new DeleteTopicsRequestData().setTopicNames(List.of(topic)).setTimeoutMs(LONG_MS));
+                    new DeleteTopicsRequestData().setTopicNames(List.of(topic)).setTimeoutMs(MAX_TIMEOUT_MS));
             create(topic);
             producer.add();
 
@@ -241,17 +238,18 @@ class KafkaTransactionErrorsTest {
             assertThat(List.of(producer.write(), producer.write(), producer.end(true)))
                     .containsOnly(Errors.NONE);
         }
-        assertNobodyWaits(topic);
+        awaitNoOpenTransaction(topic);
     }
 
     private static String create(String topic) throws IOException {
-        var request = new CreateTopicsRequestData().setTimeoutMs(LONG_MS);
+        var request = new CreateTopicsRequestData().setTimeoutMs(MAX_TIMEOUT_MS);
         request.topics()
                 .add(new CreatableTopic().setName(topic).setNumPartitions(1).setReplicationFactor((short) 1));
         try (RawKafkaClient client = connect()) {
-            assertThat(client.ask(ApiKeys.CREATE_TOPICS, (short) 6, request).errorCounts())
+            assertThat(client.call(ApiKeys.CREATE_TOPICS, (short) 6, request).errorCounts())
                     .containsOnlyKeys(Errors.NONE);
         }
+        nodes.awaitStable();
         return topic;
     }
 
@@ -259,11 +257,10 @@ class KafkaTransactionErrorsTest {
         return new RawKafkaClient(nodes.node(1).kafkaAddress().orElseThrow());
     }
 
-    /** Readers of committed records get as far as others. */
-    private static void assertNobodyWaits(String topic) throws IOException {
+    /** Waits until the last stable offset equals the high watermark. */
+    private static void awaitNoOpenTransaction(String topic) throws IOException {
         try (RawKafkaClient client = connect()) {
-            await().atMost(DEADLINE)
-                    .untilAsserted(() -> assertThat(end(client, topic, 1)).isEqualTo(end(client, topic, 0)));
+            eventually().untilAsserted(() -> assertThat(end(client, topic, 1)).isEqualTo(end(client, topic, 0)));
         }
     }
 
@@ -275,7 +272,7 @@ class KafkaTransactionErrorsTest {
                         .setName(topic)
                         .setPartitions(List.of(new ListOffsetsRequestData.ListOffsetsPartition()
                                 .setTimestamp(ListOffsetsRequest.LATEST_TIMESTAMP)))));
-        var partition = ((ListOffsetsResponse) client.ask(ApiKeys.LIST_OFFSETS, (short) 6, request))
+        var partition = ((ListOffsetsResponse) client.call(ApiKeys.LIST_OFFSETS, (short) 6, request))
                 .topics()
                 .get(0)
                 .partitions()
@@ -284,7 +281,7 @@ class KafkaTransactionErrorsTest {
         return partition.offset();
     }
 
-    /** One whose transactional id is the name of its first topic. */
+    /** A producer whose transactional id is the name of its first topic. */
     private static final class Producer implements AutoCloseable {
         private final RawKafkaClient client = connect();
         private final Protocol protocol;
@@ -302,8 +299,8 @@ class KafkaTransactionErrorsTest {
         }
 
         void init(int timeoutMs) {
-            await().atMost(DEADLINE).until(() -> {
-                InitProducerIdResponseData given = ((InitProducerIdResponse) client.ask(
+            eventually().until(() -> {
+                InitProducerIdResponseData given = ((InitProducerIdResponse) client.call(
                                 ApiKeys.INIT_PRODUCER_ID,
                                 (short) 5,
                                 new InitProducerIdRequestData()
@@ -317,12 +314,12 @@ class KafkaTransactionErrorsTest {
             sequence = 0;
         }
 
-        /** In the second version, leaders do that. */
+        /** Adds the partition to the transaction. In V2 the partition leader does that. */
         void add() throws IOException {
-            if (protocol == Protocol.FIRST) {
+            if (protocol == Protocol.V1) {
                 var topics = new AddPartitionsToTxnTopicCollection();
                 topics.add(new AddPartitionsToTxnTopic().setName(topic).setPartitions(List.of(0)));
-                assertThat(ask(
+                assertThat(call(
                                 ApiKeys.ADD_PARTITIONS_TO_TXN,
                                 (short) 3,
                                 new AddPartitionsToTxnRequestData()
@@ -335,7 +332,7 @@ class KafkaTransactionErrorsTest {
         }
 
         Errors write() throws IOException {
-            Errors error = ask(ApiKeys.PRODUCE, protocol.produce, batch());
+            Errors error = call(ApiKeys.PRODUCE, protocol.produce, batch());
             sequence += error == Errors.NONE ? 1 : 0;
             return error;
         }
@@ -351,10 +348,10 @@ class KafkaTransactionErrorsTest {
             return request;
         }
 
-        /** Goes on with the epoch that it is given, if any. */
+        /** Adopts the new epoch if the response has one. */
         Errors end(boolean commit) throws IOException {
             EndTxnResponseData ended =
-                    ((EndTxnResponse) client.ask(ApiKeys.END_TXN, protocol.end, endRequest(commit))).data();
+                    ((EndTxnResponse) client.call(ApiKeys.END_TXN, protocol.end, endRequest(commit))).data();
             if (ended.producerId() >= 0) {
                 id = ended.producerId();
                 epoch = ended.producerEpoch();
@@ -371,9 +368,9 @@ class KafkaTransactionErrorsTest {
                     .setCommitted(commit);
         }
 
-        /** Returns the only error in the answer. */
-        Errors ask(ApiKeys api, short version, ApiMessage request) throws IOException {
-            AbstractResponse response = client.ask(api, version, request);
+        /** Returns the only error in the response. */
+        Errors call(ApiKeys api, short version, ApiMessage request) throws IOException {
+            AbstractResponse response = client.call(api, version, request);
             assertThat(response.errorCounts()).hasSize(1);
             return response.errorCounts().keySet().iterator().next();
         }

@@ -1,5 +1,6 @@
 package io.raftlog.broker;
 
+import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,15 +18,12 @@ import org.apache.kafka.clients.admin.TransactionListing;
 import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InvalidProducerEpochException;
 import org.apache.kafka.common.errors.ProducerFencedException;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -36,27 +34,20 @@ import org.junit.jupiter.api.io.TempDir;
 class KafkaTransactionsTest {
     private static final int NODES = 3;
     private static final int PARTITIONS = 3;
-    private static final Duration DEADLINE = Duration.ofSeconds(60);
-
     private static TestCluster nodes;
+    private static KafkaAccess kafka;
 
     @TempDir
     private static Path folder;
 
     @BeforeAll
     static void start() throws Exception {
-        nodes = new TestCluster(
-                        folder,
-                        NODES,
-                        NODES,
-                        Map.of(
-                                "kafka.listen",
-                                "127.0.0.1:0",
-                                "auto.create.topics.enable",
-                                "true",
-                                "default.partitions",
-                                String.valueOf(PARTITIONS)))
-                .start(NODES);
+        nodes = new TestCluster(folder, NODES)
+                .withKafka()
+                .with(TestCluster.STEADY_LEADERS)
+                .with(Map.of("auto.create.topics.enable", "true", "default.partitions", String.valueOf(PARTITIONS)))
+                .start();
+        kafka = new KafkaAccess(nodes);
     }
 
     @AfterAll
@@ -65,7 +56,7 @@ class KafkaTransactionsTest {
     }
 
     @Test
-    void readersOfCommittedRecordsSeeCommittedTransactionsOnly() {
+    void readCommittedConsumersSeeOnlyCommittedTransactions() {
         String topic = "ledger";
         List<String> committed = new ArrayList<>();
         try (KafkaProducer<String, String> producer = producer("writer")) {
@@ -100,7 +91,7 @@ class KafkaTransactionsTest {
     void recordsOfAnOpenTransactionMayBeDeleted() throws Exception {
         String topic = "trimmed";
         try (KafkaProducer<String, String> producer = producer("trimmed-1");
-                Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap()))) {
+                Admin admin = kafka.admin(1)) {
             producer.initTransactions();
             for (int partition = 0; partition < 2; partition++) {
                 producer.beginTransaction();
@@ -125,7 +116,7 @@ class KafkaTransactionsTest {
     }
 
     @Test
-    void aProducerThatIsReplacedWritesNothingAnyMore() throws Exception {
+    void aFencedProducerCannotCommit() throws Exception {
         String topic = "fenced";
         try (KafkaProducer<String, String> zombie = producer("one-of-two");
                 KafkaProducer<String, String> successor = producer("one-of-two")) {
@@ -150,22 +141,25 @@ class KafkaTransactionsTest {
     @Test
     void anOpenTransactionSurvivesARestartOfEveryNodeAndIsListed() throws Exception {
         String topic = "restarted";
-        try (KafkaProducer<String, String> producer = producer("patient");
-                Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap()))) {
+        try (KafkaProducer<String, String> producer = producer("long-running");
+                Admin admin = kafka.admin(1)) {
             producer.initTransactions();
             producer.beginTransaction();
             for (int partition = 0; partition < PARTITIONS; partition++) {
                 producer.send(new ProducerRecord<>(topic, partition, "k", "before " + partition))
                         .get();
             }
-            assertThat(admin.listTransactions().all().get())
-                    .filteredOn(listed -> listed.transactionalId().equals("patient"))
-                    .extracting(TransactionListing::state)
-                    .containsExactly(TransactionState.ONGOING);
+            eventually()
+                    .untilAsserted(() -> assertThat(
+                                    admin.listTransactions().all().get())
+                            .filteredOn(listed -> listed.transactionalId().equals("long-running"))
+                            .extracting(TransactionListing::state)
+                            .containsExactly(TransactionState.ONGOING));
 
             for (int node = 1; node <= NODES; node++) {
                 nodes.stop(node);
                 nodes.startNode(node);
+                nodes.awaitStable();
                 for (int partition = 0; partition < PARTITIONS; partition++) {
                     producer.send(new ProducerRecord<>(topic, partition, "k", "after the restart of " + node))
                             .get();
@@ -206,24 +200,18 @@ class KafkaTransactionsTest {
 
     /** @return how many records the transaction has copied */
     private static int copy(String input, String output, boolean commits) {
-        Map<String, Object> settings = new HashMap<>(Map.of(
-                "bootstrap.servers",
-                bootstrap(),
-                "group.id",
-                "billing",
-                "enable.auto.commit",
-                false,
-                "auto.offset.reset",
-                "earliest",
-                "max.poll.records",
-                7));
-        settings.put("isolation.level", "read_committed");
-        try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
+        Map<String, Object> settings = Map.ofEntries(
+                Map.entry("group.id", "billing"),
+                Map.entry("enable.auto.commit", false),
+                Map.entry("auto.offset.reset", "earliest"),
+                Map.entry("max.poll.records", 15),
+                Map.entry("isolation.level", "read_committed"));
+        try (var consumer = kafka.consumer(1, settings);
                 KafkaProducer<String, String> producer = producer("billing-1")) {
             producer.initTransactions();
             consumer.subscribe(List.of(input));
             ConsumerRecords<String, String> records = ConsumerRecords.empty();
-            long deadline = System.nanoTime() + DEADLINE.toNanos();
+            long deadline = System.nanoTime() + TestCluster.TIMEOUT.toNanos();
             while (records.isEmpty() && System.nanoTime() < deadline) {
                 records = consumer.poll(Duration.ofMillis(200));
             }
@@ -243,32 +231,20 @@ class KafkaTransactionsTest {
         }
     }
 
-    private static String bootstrap() {
-        return IntStream.rangeClosed(1, NODES)
-                .mapToObj(node -> nodes.node(node).kafkaAddress().orElseThrow().toString())
-                .reduce((one, other) -> one + "," + other)
-                .orElseThrow();
-    }
-
     private static KafkaProducer<String, String> producer(String transactionalId) {
-        return new KafkaProducer<>(
-                Map.of("bootstrap.servers", bootstrap(), "transactional.id", transactionalId),
-                new StringSerializer(),
-                new StringSerializer());
+        return kafka.producer(1, Map.of("transactional.id", transactionalId));
     }
 
-    /** Reads all partitions to their ends, and at least until there are so many records. */
+    /** Reads all partitions to their ends, and at least until it has this many records. */
     private static List<ConsumerRecord<String, String>> read(String topic, String isolation, int atLeast) {
-        Map<String, Object> settings = new HashMap<>(Map.of("bootstrap.servers", bootstrap()));
-        settings.put("isolation.level", isolation);
-        try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+        try (var consumer = kafka.consumer(1, Map.of("isolation.level", isolation))) {
             List<TopicPartition> all = IntStream.range(0, PARTITIONS)
                     .mapToObj(partition -> new TopicPartition(topic, partition))
                     .toList();
             consumer.assign(all);
             consumer.seekToBeginning(all);
             List<ConsumerRecord<String, String>> records = new ArrayList<>();
-            long deadline = System.nanoTime() + DEADLINE.toNanos();
+            long deadline = System.nanoTime() + TestCluster.TIMEOUT.toNanos();
             while (System.nanoTime() < deadline) {
                 consumer.poll(Duration.ofMillis(200)).forEach(records::add);
                 Map<TopicPartition, Long> ends = consumer.endOffsets(all);

@@ -19,7 +19,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What an operator is told about a port that cannot be opened. */
+/** The errors for a port that cannot be opened. */
 class ListenersTest {
     private static final NodeAddress LISTEN = new NodeAddress("127.0.0.1", 9401);
 
@@ -36,14 +36,14 @@ class ListenersTest {
     }
 
     @Test
-    void soIsOneWhoseFailureIsKnownByItsWordsOnly() {
+    void aPortInUseIsAlsoRecognizedByTheExceptionMessage() {
         NodeStartException refused = refusal(new IOException("bind failed: address already in use"));
 
         assertThat(refused.refusal().code()).isEqualTo(ErrorCode.ADDRESS_IN_USE);
     }
 
     @Test
-    void filesOfANewerVersionAreNoMatterOfThePort() {
+    void filesOfANewerVersionAreNotReportedAsAPortProblem() {
         var newer = new NewerFormatException(Path.of("snapshot"), 9, 3);
 
         NodeStartException refused = refusal(new UncheckedIOException(newer));
@@ -53,7 +53,7 @@ class ListenersTest {
     }
 
     @Test
-    void tooLowALimitOfOpenFilesIsNamedAndNotTheDisk() {
+    void theOpenFileLimitIsNotReportedAsADiskFailure() {
         NodeStartException refused =
                 refusal(new UncheckedIOException(new FileSystemException("durable.mark", null, "Too many open files")));
 
@@ -62,15 +62,15 @@ class ListenersTest {
     }
 
     @Test
-    void anythingElseIsToldAsItIs() {
-        NodeStartException refused = refusal(new IllegalStateException("a riddle"));
+    void otherFailuresAreReportedUnchanged() {
+        NodeStartException refused = refusal(new IllegalStateException("unexpected"));
 
         assertThat(refused.refusal().code()).isEqualTo(ErrorCode.STORAGE_FAILED);
-        assertThat(refused).hasMessageContaining("the Raft server", "a riddle");
+        assertThat(refused).hasMessageContaining("the Raft server", "unexpected");
     }
 
     @Test
-    void aRaftPortThatIsTakenIsFoundOutBeforeRatisIsAsked() throws IOException {
+    void aRaftPortInUseIsDetectedBeforeRatisStarts() throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var config = new RaftHost.Config(
                     1,
@@ -82,7 +82,7 @@ class ListenersTest {
             NodeStartException refused = catchThrowableOfType(
                     NodeStartException.class,
                     () -> Listeners.raft(config, groupId -> {
-                        throw new AssertionError("no group is there");
+                        throw new AssertionError("there are no groups");
                     }));
 
             assertThat(refused.refusal().code()).isEqualTo(ErrorCode.ADDRESS_IN_USE);
@@ -91,14 +91,14 @@ class ListenersTest {
     }
 
     @Test
-    void aHostThatThisMachineDoesNotKnowIsNamedWithTheKeyToChange() {
+    void anUnresolvableHostIsNamedWithTheKeyToChange() {
         var config = new RaftHost.Config(
                 1, folder, new NodeAddress("host.invalid", 9501), Duration.ofSeconds(1), (reason, cause) -> {});
 
         NodeStartException refused = catchThrowableOfType(
                 NodeStartException.class,
                 () -> Listeners.raft(config, groupId -> {
-                    throw new AssertionError("no group is there");
+                    throw new AssertionError("there are no groups");
                 }));
 
         assertThat(refused.refusal().code()).isEqualTo(ErrorCode.CONFIG_BROKEN);

@@ -1,7 +1,7 @@
 package io.raftlog.broker;
 
+import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.protocol.v1.ChangeNodeRequest;
 import io.raftlog.protocol.v1.PartitionId;
@@ -10,14 +10,16 @@ import io.raftlog.tier.Slow;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Slow("fills replicas on other nodes")
+@Slow("copies replicas to other nodes")
 @Timeout(180)
 class MovedReplicasTest {
     private static final int NODES = 4;
@@ -25,104 +27,109 @@ class MovedReplicasTest {
     @TempDir
     Path folder;
 
-    private ConnectedCluster nodes;
+    private TestCluster nodes;
+    private @Nullable SteadyWriter writer;
 
     @BeforeEach
     void start() throws Exception {
-        nodes = new ConnectedCluster(folder, NODES);
+        nodes = new TestCluster(folder, NODES).start();
     }
 
     @AfterEach
     void stop() throws InterruptedException {
+        if (writer != null) {
+            writer.close();
+        }
         nodes.close();
     }
 
     @Test
-    void theLeadersReplicaMovesWhileWritingGoesOnAndNothingIsLost() throws Exception {
-        PartitionId id = TestClient.partition(nodes.create("orders", 1), 0);
+    void theLeadersReplicaMovesUnderLoadWithoutLoss() throws Exception {
+        PartitionId id = nodes.createPartition("orders");
         List<Integer> before = replicas("orders", 0);
-        int outgoing = nodes.settledLeaderOf("orders");
+        int outgoing = before.get(0);
         int incoming = other(before);
-        SteadyWriter writer = new SteadyWriter(nodes, id);
-        await().atMost(ConnectedCluster.DEADLINE).until(() -> writer.acknowledged() > 100);
+        writer = new SteadyWriter(nodes, id);
+        writer.awaitMore(100);
 
         List<Integer> target = before.stream()
                 .map(nodeId -> nodeId == outgoing ? (Integer) incoming : nodeId)
                 .toList();
         nodes.move("orders", 0, target);
-        nodes.awaitNoMoves();
-        int acknowledged = writer.acknowledged();
-        await().atMost(ConnectedCluster.DEADLINE).until(() -> writer.acknowledged() > acknowledged + 100);
+        nodes.awaitStable();
+        writer.awaitMore(100);
 
         assertThat(replicas("orders", 0)).isEqualTo(target);
-        await().atMost(ConnectedCluster.DEADLINE)
-                .untilAsserted(() ->
-                        assertThat(nodes.cluster.partitionsOnDisk(outgoing)).isEmpty());
+        eventually()
+                .untilAsserted(
+                        () -> assertThat(nodes.files(outgoing).partitions()).isEmpty());
         List<String> written = writer.stop();
         // The new replica votes: with one of the others stopped, nothing is committed without it.
         nodes.stop(target.get(1));
-        nodes.produce(id, TestClient.batch(-1, -1, "last"));
+        nodes.append(id, "last");
         assertThat(nodes.readAll(id)).hasSize(written.size() + 1).containsAll(written);
     }
 
     @Test
-    void anOnlyReplicaMoves() throws Exception {
-        PartitionId id = TestClient.partition(nodes.create("lonely", 1, 1), 0);
-        nodes.produce(id, TestClient.batch(-1, -1, "a", "b"));
+    void theOnlyReplicaOfAPartitionMoves() throws Exception {
+        PartitionId id = TestClient.partition(nodes.create("lonely", 1, 1, Map.of()), 0);
+        nodes.append(id, "a", "b");
         int outgoing = replicas("lonely", 0).get(0);
         int incoming = other(List.of(outgoing));
 
         nodes.move("lonely", 0, List.of(incoming));
-        nodes.awaitNoMoves();
-        nodes.produce(id, TestClient.batch(-1, -1, "c"));
+        nodes.awaitStable();
+        nodes.append(id, "c");
 
         assertThat(nodes.readAll(id)).containsExactly("0=a", "1=b", "2=c");
         assertThat(nodes.leaderOf(id)).isEqualTo(incoming);
-        await().atMost(ConnectedCluster.DEADLINE)
-                .untilAsserted(() ->
-                        assertThat(nodes.cluster.partitionsOnDisk(outgoing)).isEmpty());
+        eventually()
+                .untilAsserted(
+                        () -> assertThat(nodes.files(outgoing).partitions()).isEmpty());
     }
 
     @Test
-    void aMoveGoesOnAfterItsDriverWasKilled() throws Exception {
-        PartitionId id = TestClient.partition(nodes.create("orders", 1), 0);
+    void aNewLeaderCompletesTheMoveThatTheOldOneStarted() throws Exception {
+        PartitionId id = nodes.createPartition("orders");
         List<Integer> before = replicas("orders", 0);
-        int leader = nodes.settledLeaderOf("orders");
+        int leader = before.get(0);
         for (int i = 0; i < 20; i++) {
-            nodes.produce(id, TestClient.batch(-1, -1, "v" + i));
+            nodes.append(id, "v" + i);
         }
         // The incoming node is stopped, so the move can start but not finish.
         int incoming = other(before);
         nodes.stop(incoming);
         List<Integer> target = List.of(before.get(0), before.get(1), incoming);
+        nodes.awaitStable();
         nodes.move("orders", 0, target);
         nodes.stop(leader);
         nodes.startNode(incoming);
-        nodes.awaitNoMoves();
+        eventually()
+                .until(() -> nodes.runningIds().stream()
+                        .allMatch(nodeId -> nodes.metadata(nodeId).getMovesCount() == 0));
         nodes.start();
+        nodes.awaitStable();
 
         assertThat(replicas("orders", 0)).isEqualTo(target);
         assertThat(nodes.readAll(id)).hasSize(20);
-        assertThat(nodes.latest(id)).isEqualTo(20);
+        assertThat(nodes.endOffset(id)).isEqualTo(20);
     }
 
     @Test
-    void aDrainedNodeHoldsNothingAndGetsNothing() throws Exception {
+    void aDrainedNodeLosesItsReplicasAndGetsNoNewOnes() throws Exception {
         nodes.create("orders", 4);
-        PartitionId first = TestClient.partition(nodes.create("audit", 1), 0);
-        nodes.produce(first, TestClient.batch(-1, -1, "a"));
+        PartitionId first = nodes.createPartition("audit");
+        nodes.append(first, "a");
 
         nodes.changeNode(2, ChangeNodeRequest.Change.DRAIN);
-        nodes.awaitNoMoves();
+        nodes.awaitStable();
         nodes.create("later", 3);
 
         assertThat(nodes.metadata().getTopicsList())
                 .flatExtracting(TopicInfo::getPartitionsList)
                 .allSatisfy(partition ->
                         assertThat(partition.getReplicasList()).hasSize(3).doesNotContain(2));
-        await().atMost(ConnectedCluster.DEADLINE)
-                .untilAsserted(
-                        () -> assertThat(nodes.cluster.partitionsOnDisk(2)).isEmpty());
+        eventually().untilAsserted(() -> assertThat(nodes.files(2).partitions()).isEmpty());
         assertThat(nodes.readAll(first)).containsExactly("0=a");
     }
 

@@ -1,6 +1,7 @@
 package io.raftlog.broker;
 
-import com.google.protobuf.ByteString;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.v1.PartitionId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -9,6 +10,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -21,9 +23,8 @@ record NodeFiles(Path root) {
 
     private static final Pattern FIRST_ENTRY = Pattern.compile("log_(?:inprogress_)?(\\d+).*");
 
-    static UUID groupOf(ByteString topicId, int partition) {
-        var bytes = topicId.asReadOnlyByteBuffer();
-        return new io.raftlog.model.PartitionId(new UUID(bytes.getLong(), bytes.getLong()), partition).asUuid();
+    static UUID groupOf(PartitionId id) {
+        return new io.raftlog.model.PartitionId(ByteStrings.uuid(id.getTopicId()), id.getPartition()).asUuid();
     }
 
     /** The lowest index in the Raft log of a group. */
@@ -52,6 +53,17 @@ record NodeFiles(Path root) {
         delete(partition(group));
     }
 
+    /** Deletes the data directory, as if the disk had been replaced. */
+    void wipe() throws IOException {
+        delete(root);
+    }
+
+    /** The names of the partition directories. */
+    List<String> partitions() {
+        return List.of(
+                Objects.requireNonNull(root.resolve("partitions").toFile().list()));
+    }
+
     /** Changes one bit of the oldest records. */
     void flipBit(UUID group) throws IOException {
         try (FileChannel log = FileChannel.open(oldestLog(group), StandardOpenOption.READ, StandardOpenOption.WRITE)) {
@@ -73,7 +85,7 @@ record NodeFiles(Path root) {
         return Files.exists(partition(group).resolve("seeded"));
     }
 
-    Path partition(UUID group) {
+    private Path partition(UUID group) {
         return root.resolve("partitions/" + group);
     }
 

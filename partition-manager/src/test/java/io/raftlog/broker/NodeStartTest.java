@@ -3,7 +3,6 @@ package io.raftlog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.halt.HaltNotes;
@@ -26,7 +25,7 @@ class NodeStartTest {
     private Path folder;
 
     @Test
-    void anAddressInUseIsNamedAndASecondTryOnAnotherSucceeds() throws Exception {
+    void anAddressInUseIsReportedAndAStartOnAnotherSucceeds() throws Exception {
         TestCluster cluster = new TestCluster(folder, 1);
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Map<String, String> settings = cluster.settings(1);
@@ -47,7 +46,7 @@ class NodeStartTest {
     }
 
     @Test
-    void aNodeOfOneServesAloneAndClosesTwice() throws Exception {
+    void aSingleNodeStartsAndCanBeClosedTwice() throws Exception {
         TestCluster cluster = new TestCluster(folder, 1).start();
         Node node = cluster.node(1);
 
@@ -56,12 +55,13 @@ class NodeStartTest {
 
         node.stopped().get(10, TimeUnit.SECONDS);
         assertThat(node.ready()).isCompleted();
+        cluster.close();
     }
 
     @Test
-    void aNodeTellsWhyItStoppedItselfAndStaysDownIfItKeepsDoingSo() throws Exception {
+    void aNodeReportsItsLastHaltAndRefusesToStartInACrashLoop() throws Exception {
         TestCluster cluster = new TestCluster(folder, 1).start();
-        Path data = Path.of(cluster.settings(1).get("data.dir"));
+        Path data = cluster.files(1).root();
         cluster.stop(1);
         HaltNotes notes = HaltNotes.open(data, 1);
         notes.write(null, "apply of entry 7 failed", new IllegalStateException("a hole"));
@@ -81,11 +81,11 @@ class NodeStartTest {
     }
 
     @Test
-    void aNodeAloneWhoseMetadataCannotBeTrustedDoesNotServeAndSaysWhy() throws Exception {
+    void aSingleNodeWithQuarantinedMetadataStopsAndReportsWhy() throws Exception {
         TestCluster cluster = new TestCluster(folder, 1).start();
-        NodeFiles files = new NodeFiles(Path.of(cluster.settings(1).get("data.dir")));
+        NodeFiles files = cluster.files(1);
         cluster.stop(1);
-        files.loseVotes(HostedMetadataGroup.groupIdOf("test"));
+        files.loseVotes(TestCluster.METADATA_GROUP);
 
         try (Node node = Node.start(cluster.config(1))) {
             assertThat(node.stopped())

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class RaftPortCheckTest {
     private static final RaftMember SELF = member(1);
 
-    private final Map<Integer, String> silent = new HashMap<>();
+    private final Map<Integer, String> unreachable = new HashMap<>();
     private final Set<Integer> running = new HashSet<>();
     private final List<RaftMember> others = new ArrayList<>(List.of(member(2), member(3)));
     private boolean admitted;
@@ -28,11 +28,11 @@ class RaftPortCheckTest {
             () -> others,
             () -> admitted,
             running::contains,
-            node -> Optional.ofNullable(silent.get(node.nodeId())));
+            node -> Optional.ofNullable(unreachable.get(node.nodeId())));
 
     @Test
     void aNodeThatOthersCannotReachNamesTheSetting() {
-        silent.put(1, "Connection refused");
+        unreachable.put(1, "Connection refused");
 
         assertThat(messages())
                 .containsExactly(
@@ -43,37 +43,37 @@ class RaftPortCheckTest {
     }
 
     @Test
-    void aNodeThatWaitsForTheClusterSaysForWhichNodes() {
-        silent.put(2, "No route to host");
-        silent.put(3, "Connect timed out");
+    void aNodeThatWaitsForTheClusterNamesTheUnreachableNodes() {
+        unreachable.put(2, "No route to host");
+        unreachable.put(3, "Connect timed out");
 
         assertThat(messages())
                 .singleElement()
                 .satisfies(
                         message -> assertThat(message)
                                 .endsWith(
-                                        "no answer from node 2 at rl2:9501 (No route to host), node 3 at rl3:9501 (Connect timed out)"));
+                                        "no response from node 2 at rl2:9501 (No route to host), node 3 at rl3:9501 (Connect timed out)"));
     }
 
     @Test
-    void aClosedPortIsToldFromANodeThatIsDown() {
+    void aBlockedPortIsDistinguishedFromANodeThatIsDown() {
         admitted = true;
         running.add(3);
-        silent.put(2, "Connect timed out");
-        silent.put(3, "Connect timed out");
+        unreachable.put(2, "Connect timed out");
+        unreachable.put(3, "Connect timed out");
 
         assertThat(messages())
                 .containsExactly(
                         "node 3 runs, but node 1 cannot connect to its Raft port at rl3:9501 (Connect timed out)");
 
-        silent.clear();
+        unreachable.clear();
         assertThat(messages()).isEmpty();
     }
 
     @Test
-    void oneMissedAnswerIsNoNews() {
-        silent.put(1, "Connect timed out");
-        silent.put(2, "Connect timed out");
+    void oneFailedCheckIsNotReported() {
+        unreachable.put(1, "Connect timed out");
+        unreachable.put(2, "Connect timed out");
 
         check.pass();
 
@@ -84,7 +84,7 @@ class RaftPortCheckTest {
     void aRemovedNodeIsForgotten() {
         admitted = true;
         running.add(3);
-        silent.put(3, "Connection refused");
+        unreachable.put(3, "Connection refused");
         assertThat(messages()).hasSize(1);
 
         others.remove(1);

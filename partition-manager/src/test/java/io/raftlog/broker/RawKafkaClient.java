@@ -28,10 +28,10 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** A client of Kafka's protocol that says what it likes. */
+/** A Kafka client that sends arbitrary requests and bytes. */
 final class RawKafkaClient implements AutoCloseable {
     static final String TOPIC = "orders";
-    private static final int PATIENCE_MS = 30_000;
+    private static final int TIMEOUT_MS = 30_000;
 
     private final Socket socket;
     final DataOutputStream out;
@@ -39,12 +39,12 @@ final class RawKafkaClient implements AutoCloseable {
 
     RawKafkaClient(NodeAddress address) throws IOException {
         socket = new Socket(address.host(), address.port());
-        socket.setSoTimeout(PATIENCE_MS);
+        socket.setSoTimeout(TIMEOUT_MS);
         out = new DataOutputStream(socket.getOutputStream());
         in = new DataInputStream(socket.getInputStream());
     }
 
-    AbstractResponse ask(ApiKeys api, short version, ApiMessage request) throws IOException {
+    AbstractResponse call(ApiKeys api, short version, ApiMessage request) throws IOException {
         send(api, version, 7, request);
         return receive(api, version, 7);
     }
@@ -73,12 +73,12 @@ final class RawKafkaClient implements AutoCloseable {
                 ByteBuffer.wrap(response), new RequestHeader(api, version, "test", correlationId));
     }
 
-    /** How long to wait for an answer. */
-    void setPatience(int millis) throws IOException {
+    /** How long to wait for a response. */
+    void setTimeout(int millis) throws IOException {
         socket.setSoTimeout(millis);
     }
 
-    /** Whether the node closes the connection rather than answer. */
+    /** Whether the node closes the connection instead of responding. */
     boolean isClosed() throws IOException {
         try {
             return in.read() < 0;
@@ -105,7 +105,7 @@ final class RawKafkaClient implements AutoCloseable {
                 .setAllowAutoTopicCreation(true);
     }
 
-    /** One with something in it where the answer is worth looking at, else an empty one. */
+    /** A meaningful request for the most used APIs, and an empty one for the others. */
     static ApiMessage request(ApiKeys api) {
         return switch (api) {
             case METADATA -> metadata();

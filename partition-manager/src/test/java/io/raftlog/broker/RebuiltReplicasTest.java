@@ -1,10 +1,8 @@
 package io.raftlog.broker;
 
+import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import com.google.protobuf.ByteString;
-import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.Notice;
 import io.raftlog.protocol.v1.PartitionId;
@@ -24,35 +22,31 @@ import org.junit.jupiter.api.io.TempDir;
  * Replicas that lost acknowledged entries. The other nodes' Raft logs no longer begin with the first entry, so a
  * rebuild also needs the files of another replica.
  */
-@Slow("damages replicas and waits until they are filled again")
+@Slow("damages replicas and waits until they are rebuilt")
 @Timeout(180)
 class RebuiltReplicasTest {
     private static final int BROKEN = 3;
     private static final int PURGED = 40;
-    private static final Map<String, String> SHORT_RAFT_LOGS = Map.of(
-            "raft.log.segment.bytes", "4096",
-            "raft.log.lag.bytes", "0",
-            "checkpoint.interval.ms", "200",
-            "scrub.interval.ms", "500");
 
     @TempDir
     private Path folder;
 
-    private ConnectedCluster nodes;
-    private ByteString topic;
+    private TestCluster nodes;
     private PartitionId orders;
     private UUID group;
     private final List<String> acknowledged = new ArrayList<>();
 
     @BeforeEach
     void writeUntilRaftLogsArePurged() throws Exception {
-        nodes = new ConnectedCluster(folder, 3, SHORT_RAFT_LOGS);
-        topic = nodes.create("orders", 1);
-        orders = TestClient.partition(topic, 0);
-        group = NodeFiles.groupOf(topic, 0);
+        nodes = new TestCluster(folder, 3)
+                .with(TestCluster.SHORT_RAFT_LOGS)
+                .with(Map.of("scrub.interval.ms", "500"))
+                .start();
+        orders = nodes.createPartition("orders");
+        group = NodeFiles.groupOf(orders);
         for (int nodeId = 1; nodeId <= 3; nodeId++) {
-            NodeFiles files = files(nodeId);
-            await().atMost(ConnectedCluster.DEADLINE).until(() -> {
+            NodeFiles files = nodes.files(nodeId);
+            eventually().until(() -> {
                 produce(10);
                 return files.firstEntry(group) >= PURGED;
             });
@@ -60,95 +54,94 @@ class RebuiltReplicasTest {
     }
 
     @AfterEach
-    void stop() throws Exception {
+    void stop() {
         nodes.close();
     }
 
     @Test
-    void aQuarantinedReplicaComesBackByItselfAndHasLostNothing() throws Exception {
+    void aQuarantinedReplicaIsRebuiltWithoutLoss() throws Exception {
         nodes.stop(BROKEN);
-        files(BROKEN).loseCheckpoint(group);
+        nodes.files(BROKEN).loseCheckpoint(group);
 
         nodes.start();
 
         awaitRebuilt();
-        assertThat(files(BROKEN).wasSeeded(group)).isTrue();
-        assertItVotesAndHasEverything();
+        assertThat(nodes.files(BROKEN).wasSeeded(group)).isTrue();
+        assertVotesAndHasAllRecords();
     }
 
     @Test
     void aReplicaWithoutFilesIsRebuiltFromTheOthers() throws Exception {
         nodes.stop(BROKEN);
-        files(BROKEN).loseReplica(group);
+        nodes.files(BROKEN).loseReplica(group);
 
         nodes.start();
 
         awaitRebuilt();
-        assertThat(files(BROKEN).wasSeeded(group)).isTrue();
-        assertItVotesAndHasEverything();
+        assertThat(nodes.files(BROKEN).wasSeeded(group)).isTrue();
+        assertVotesAndHasAllRecords();
     }
 
     @Test
     void aReplicaWithAFlippedBitIsFoundAndRebuilt() throws Exception {
         nodes.stop(BROKEN);
-        files(BROKEN).flipBit(group);
+        nodes.files(BROKEN).flipBit(group);
 
         nodes.start();
 
-        await().atMost(ConnectedCluster.DEADLINE).until(() -> files(BROKEN).wasSeeded(group));
+        eventually().until(() -> nodes.files(BROKEN).wasSeeded(group));
         awaitRebuilt();
-        assertItVotesAndHasEverything();
+        assertVotesAndHasAllRecords();
     }
 
     @Test
     void aLeaderWithADamagedReplicaHandsOverAndIsRebuilt() throws Exception {
         int leader = nodes.leaderOf(orders);
-        NodeFiles damaged = files(leader);
+        NodeFiles damaged = nodes.files(leader);
 
         damaged.flipBit(group);
 
-        await().atMost(ConnectedCluster.DEADLINE).until(() -> damaged.wasSeeded(group));
-        await().atMost(ConnectedCluster.DEADLINE)
-                .until(() -> nodes.metadata().getMovesList().isEmpty());
-        assertItVotesAndHasEverything();
+        eventually().until(() -> damaged.wasSeeded(group));
+        nodes.awaitStable();
+        assertVotesAndHasAllRecords();
     }
 
     @Test
-    void aNodeWhoseDiskWasReplacedComesBackByItselfWithEverything() throws Exception {
+    void aNodeWithAReplacedDiskIsRebuiltFromTheOthers() throws Exception {
         nodes.stop(BROKEN);
-        nodes.cluster.wipe(BROKEN);
+        nodes.files(BROKEN).wipe();
 
         nodes.start();
 
         awaitRebuilt();
-        assertThat(files(BROKEN).wasSeeded(group)).isTrue();
-        assertItVotesAndHasEverything();
+        assertThat(nodes.files(BROKEN).wasSeeded(group)).isTrue();
+        assertVotesAndHasAllRecords();
     }
 
     @Test
     void aNodeWhoseMetadataIsQuarantinedGetsItFromTheOthers() throws Exception {
         nodes.stop(BROKEN);
-        files(BROKEN).loseVotes(HostedMetadataGroup.groupIdOf("test"));
+        nodes.files(BROKEN).loseVotes(TestCluster.METADATA_GROUP);
 
         nodes.start();
 
         awaitRebuilt();
-        assertItVotesAndHasEverything();
+        assertVotesAndHasAllRecords();
         // It votes in the metadata group as well.
         awaitRebuilt();
         nodes.stop(2);
-        nodes.create("later", 1, 1);
+        nodes.create("later", 1, 1, Map.of());
     }
 
     @Test
-    void aReplicaIsNotTakenOutOfItsGroupWhileAnotherIsAway() throws Exception {
+    void aReplicaIsNotRemovedFromItsGroupWhileAnotherIsDown() throws Exception {
         nodes.stop(1);
         nodes.stop(BROKEN);
-        files(BROKEN).loseCheckpoint(group);
+        nodes.files(BROKEN).loseCheckpoint(group);
 
-        // The metadata group has a majority, the partition does not.
+        // The metadata group has a quorum, the partition does not.
         nodes.startNode(BROKEN);
-        await().atMost(ConnectedCluster.DEADLINE)
+        eventually()
                 .untilAsserted(() -> assertThat(nodes.status(BROKEN).getNoticesList())
                         .singleElement()
                         .satisfies(notice -> {
@@ -160,28 +153,29 @@ class RebuiltReplicasTest {
         nodes.start();
 
         awaitRebuilt();
-        assertItVotesAndHasEverything();
+        assertVotesAndHasAllRecords();
     }
 
     private void produce(int records) {
         for (int i = 0; i < records; i++) {
             String value = "v" + acknowledged.size();
-            nodes.produce(orders, TestClient.batch(-1, -1, value));
+            nodes.append(orders, value);
             acknowledged.add(acknowledged.size() + "=" + value);
         }
     }
 
     private void awaitRebuilt() {
-        await().atMost(ConnectedCluster.DEADLINE).untilAsserted(() -> {
+        eventually().untilAsserted(() -> {
             assertThat(nodes.metadata().getMovesList()).isEmpty();
             assertThat(nodes.status(BROKEN).getNoticesList())
                     .extracting(Notice::getMessage)
                     .isEmpty();
             assertThat(nodes.status(BROKEN).getReplicasCount()).isEqualTo(1);
         });
+        nodes.awaitStable();
     }
 
-    private void assertItVotesAndHasEverything() throws Exception {
+    private void assertVotesAndHasAllRecords() throws Exception {
         // With one of the others stopped, nothing is committed without it.
         nodes.stop(1);
         produce(1);
@@ -189,11 +183,7 @@ class RebuiltReplicasTest {
         nodes.start();
 
         nodes.move("orders", 0, List.of(BROKEN, 1, 2));
-        await().atMost(ConnectedCluster.DEADLINE).until(() -> nodes.leaderOf(orders) == BROKEN);
+        eventually().until(() -> nodes.leaderOf(orders) == BROKEN);
         assertThat(nodes.readAll(orders)).containsExactlyElementsOf(acknowledged);
-    }
-
-    private NodeFiles files(int nodeId) {
-        return new NodeFiles(folder.resolve("node-" + nodeId));
     }
 }

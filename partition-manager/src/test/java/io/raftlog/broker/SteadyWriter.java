@@ -1,8 +1,7 @@
 package io.raftlog.broker;
 
-import static org.awaitility.Awaitility.await;
+import static io.raftlog.broker.TestCluster.eventually;
 
-import io.raftlog.protocol.v1.InitProducerRequest;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.protocol.v1.ProduceResponse;
 import java.nio.ByteBuffer;
@@ -11,31 +10,28 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** Writes one record after the other to a partition until it is closed. Each is repeated until it is acknowledged. */
+/** Appends records to a partition, one at a time, until it is closed. Each is retried until it is acknowledged. */
 final class SteadyWriter implements AutoCloseable {
     private final AtomicInteger acknowledged = new AtomicInteger();
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
     private final Thread thread;
     private volatile boolean open = true;
 
-    SteadyWriter(ConnectedCluster nodes, PartitionId partition) {
-        long producerId = nodes.anyClient()
-                .broker()
-                .initProducer(InitProducerRequest.getDefaultInstance())
-                .getProducerId();
+    SteadyWriter(TestCluster nodes, PartitionId partition) {
+        long producerId = nodes.newProducerId();
         thread = new Thread(
                 () -> {
                     while (open) {
                         int sequence = acknowledged.get();
                         ByteBuffer batch = TestClient.batch(producerId, sequence, "v" + sequence);
-                        ProduceResponse answer = await().atMost(ConnectedCluster.DEADLINE)
-                                .ignoreExceptions() // A connection to a node that stops breaks.
+                        ProduceResponse produced = eventually()
+                                .ignoreExceptions() // Calls to a stopping node fail.
                                 .until(
                                         () -> nodes.client(nodes.leaderOf(partition))
                                                 .produce(partition, batch.duplicate()),
                                         response -> !response.hasError());
-                        if (answer.getBaseOffset() != sequence) {
-                            throw new AssertionError("record " + sequence + " is at " + answer.getBaseOffset());
+                        if (produced.getBaseOffset() != sequence) {
+                            throw new AssertionError("record " + sequence + " is at " + produced.getBaseOffset());
                         }
                         acknowledged.incrementAndGet();
                     }
@@ -45,7 +41,7 @@ final class SteadyWriter implements AutoCloseable {
         thread.start();
     }
 
-    int acknowledged() {
+    private int acknowledged() {
         Throwable thrown = failure.get();
         if (thrown != null) {
             throw new AssertionError("the writer failed", thrown);
@@ -53,10 +49,15 @@ final class SteadyWriter implements AutoCloseable {
         return acknowledged.get();
     }
 
-    /** All acknowledged records, as {@code offset=value}. */
+    /** Waits until this many more records are acknowledged. */
+    void awaitMore(int records) {
+        int target = acknowledged() + records;
+        eventually().until(() -> acknowledged() >= target);
+    }
+
+    /** Stops writing, and returns all acknowledged records, as {@code offset=value}. */
     List<String> stop() throws InterruptedException {
-        open = false;
-        thread.join();
+        close();
         List<String> written = new ArrayList<>();
         for (int i = 0; i < acknowledged(); i++) {
             written.add(i + "=v" + i);

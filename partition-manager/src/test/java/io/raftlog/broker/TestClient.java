@@ -25,70 +25,66 @@ import io.raftlog.record.RecordBatches;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** A plain gRPC client: no retries, no routing. */
 final class TestClient implements AutoCloseable {
     private static final int MAX_MESSAGE_BYTES = 64 << 20;
-    private static final long DEADLINE_SECONDS = 30;
+    private static final long TIMEOUT_SECONDS = 30;
 
     private final ManagedChannel channel;
-    private final BlockingQueue<ProduceResponse> answers = new LinkedBlockingQueue<>();
-    private final StreamObserver<ProduceRequest> produce;
 
     TestClient(NodeAddress address) {
         channel = NettyChannelBuilder.forAddress(address.host(), address.port())
                 .usePlaintext()
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)
                 .build();
-        produce = BrokerGrpc.newStub(channel).produce(new StreamObserver<>() {
-            @Override
-            public void onNext(ProduceResponse response) {
-                answers.add(response);
-            }
-
-            @Override
-            public void onError(Throwable failure) {}
-
-            @Override
-            public void onCompleted() {}
-        });
     }
 
     ClusterGrpc.ClusterBlockingStub cluster() {
-        return ClusterGrpc.newBlockingStub(channel).withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
+        return ClusterGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     BrokerGrpc.BrokerBlockingStub broker() {
-        return BrokerGrpc.newBlockingStub(channel).withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
+        return BrokerGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     GroupsGrpc.GroupsBlockingStub groups() {
-        return GroupsGrpc.newBlockingStub(channel).withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
+        return GroupsGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Sends a batch without waiting for its answer. */
-    void send(long correlationId, PartitionId partition, ByteBuffer batch) {
-        produce.onNext(ProduceRequest.newBuilder()
+    /** Sends a batch on a stream of its own. The future fails if the stream does. */
+    CompletableFuture<ProduceResponse> send(long correlationId, PartitionId partition, ByteBuffer batch) {
+        var result = new CompletableFuture<ProduceResponse>();
+        StreamObserver<ProduceRequest> requests = BrokerGrpc.newStub(channel)
+                .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .produce(new StreamObserver<>() {
+                    @Override
+                    public void onNext(ProduceResponse response) {
+                        result.complete(response);
+                    }
+
+                    @Override
+                    public void onError(Throwable failure) {
+                        result.completeExceptionally(failure);
+                    }
+
+                    @Override
+                    public void onCompleted() {
+                        result.completeExceptionally(new IllegalStateException("the stream ended without a response"));
+                    }
+                });
+        requests.onNext(ProduceRequest.newBuilder()
                 .setCorrelationId(correlationId)
                 .setPartition(partition)
                 .addBatches(UnsafeByteOperations.unsafeWrap(batch))
                 .build());
+        return result.whenComplete((response, failure) -> requests.onCompleted());
     }
 
-    ProduceResponse nextAnswer() throws InterruptedException {
-        ProduceResponse answer = answers.poll(DEADLINE_SECONDS, TimeUnit.SECONDS);
-        if (answer == null) {
-            throw new AssertionError("no answer within " + DEADLINE_SECONDS + " s");
-        }
-        return answer;
-    }
-
-    ProduceResponse produce(PartitionId partition, ByteBuffer batch) throws InterruptedException {
-        send(1, partition, batch);
-        return nextAnswer();
+    ProduceResponse produce(PartitionId partition, ByteBuffer batch) {
+        return send(1, partition, batch).join();
     }
 
     FetchedPartition fetch(PartitionId partition, long offset, int maxWaitMs) {
@@ -111,11 +107,12 @@ final class TestClient implements AutoCloseable {
                 .build();
     }
 
-    /** Records of now: the default retention deletes older ones within half a minute. */
+    /** All records have the same, current timestamp. Retention would delete old ones. */
     static ByteBuffer batch(long producerId, int baseSequence, String... values) {
         RecordBatchBuilder builder = new RecordBatchBuilder(CompressionCodec.NONE, 1 << 20);
+        long nowMs = System.currentTimeMillis();
         for (String value : values) {
-            if (!builder.tryAppend(System.currentTimeMillis(), null, UTF_8.encode(value), List.of())) {
+            if (!builder.tryAppend(nowMs, null, UTF_8.encode(value), List.of())) {
                 throw new IllegalArgumentException("batch is full");
             }
         }
@@ -135,7 +132,7 @@ final class TestClient implements AutoCloseable {
     }
 
     @Override
-    public void close() throws InterruptedException {
-        channel.shutdownNow().awaitTermination(DEADLINE_SECONDS, TimeUnit.SECONDS);
+    public void close() {
+        channel.shutdownNow();
     }
 }

@@ -1,120 +1,226 @@
 package io.raftlog.broker;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.protocol.v1.AlterTopicRequest;
+import io.raftlog.protocol.v1.ChangeNodeRequest;
+import io.raftlog.protocol.v1.ChangeNodeResponse;
+import io.raftlog.protocol.v1.CreateTopicRequest;
+import io.raftlog.protocol.v1.CreateTopicResponse;
+import io.raftlog.protocol.v1.FetchedPartition;
+import io.raftlog.protocol.v1.GetMetadataRequest;
+import io.raftlog.protocol.v1.GetMetadataResponse;
+import io.raftlog.protocol.v1.GetNodeStatusRequest;
+import io.raftlog.protocol.v1.GetNodeStatusResponse;
+import io.raftlog.protocol.v1.ListOffsetsPartition;
+import io.raftlog.protocol.v1.ListOffsetsRequest;
+import io.raftlog.protocol.v1.MoveReplicasRequest;
+import io.raftlog.protocol.v1.MoveReplicasResponse;
+import io.raftlog.protocol.v1.PartitionId;
+import io.raftlog.protocol.v1.PartitionInfo;
+import io.raftlog.protocol.v1.ProduceResponse;
+import io.raftlog.protocol.v1.ReplicaMove;
+import io.raftlog.protocol.v1.ReplicaStatus;
+import io.raftlog.protocol.v1.TopicInfo;
 import io.raftlog.raft.FailStop;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.file.Files;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Comparator;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import org.awaitility.core.ConditionFactory;
 
-/** Real nodes in this process, each with its own directory below one folder. */
+/**
+ * Real nodes in this process, each with its own data directory and a gRPC client.
+ *
+ * <p>Thread-safe, except that one thread starts and stops the nodes.
+ */
 final class TestCluster implements AutoCloseable {
-    private static final long READY_SECONDS = 60;
+    static final Duration TIMEOUT = Duration.ofSeconds(60);
+    static final UUID METADATA_GROUP = HostedMetadataGroup.groupIdOf("test");
+
+    /** For tests that stop no node: a loaded machine must not cause elections. */
+    static final Map<String, String> STEADY_LEADERS = Map.of("election.timeout.ms", "4000", "peer.silence.ms", "10000");
+
+    /** Raft logs are purged early and are not kept for replicas that lag. */
+    static final Map<String, String> SHORT_RAFT_LOGS =
+            Map.of("raft.log.lag.bytes", "0", "checkpoint.interval.ms", "200");
+
     private static final FailStop FAIL = (reason, cause) -> {
         throw new AssertionError(reason, cause);
     };
 
+    /** Below the ephemeral range, so that no other socket is given the port of a stopped node. */
+    private static final int MIN_PORT = 20_000;
+
+    private static final int PORTS = 10_000;
+    private static final AtomicLong NEXT_PORT =
+            new AtomicLong(ProcessHandle.current().pid() * 500);
+
+    /** Far above the ids that a cluster allocates. */
+    private final AtomicLong nextProducerId = new AtomicLong(1L << 32);
+
     private final Path folder;
     private final int founders;
-    private final List<Integer> raftPorts;
-    private final Map<String, String> overrides;
-    private final Map<Integer, Node> running = new ConcurrentSkipListMap<>();
+    private final Map<String, String> overrides = new HashMap<>();
+    private final Map<String, Integer> ports = new ConcurrentHashMap<>();
+    private final Map<Integer, Running> running = new ConcurrentSkipListMap<>();
+    private boolean kafka;
 
-    TestCluster(Path folder, int nodes) throws IOException {
-        this(folder, nodes, nodes, Map.of());
-    }
+    private record Running(Node node, TestClient client) {}
 
-    /**
-     * @param nodes the most nodes; those that are not founders join when they are started
-     * @param overrides settings of every node
-     */
-    TestCluster(Path folder, int founders, int nodes, Map<String, String> overrides) throws IOException {
+    /** Nodes with ids above {@code founders} join the cluster when they are started. */
+    TestCluster(Path folder, int founders) {
         this.folder = folder;
         this.founders = founders;
-        this.overrides = Map.copyOf(overrides);
-        this.raftPorts = freePorts(nodes);
     }
 
-    /** Starts all founders that are not running, and waits until each is ready. */
+    /** Overrides settings of all nodes. */
+    TestCluster with(Map<String, String> settings) {
+        overrides.putAll(settings);
+        return this;
+    }
+
+    /** Opens a Kafka listener on each node. Its port stays the same across restarts. */
+    TestCluster withKafka() {
+        kafka = true;
+        return with(Map.of("group.initial.rebalance.delay.ms", "0"));
+    }
+
+    /** Polls a condition, starting immediately. */
+    static ConditionFactory eventually() {
+        return await().atMost(TIMEOUT).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(20));
+    }
+
+    /** Starts the founders that are not running, and waits until all nodes are ready. */
     TestCluster start() throws Exception {
         return start(founders);
     }
 
-    /** Starts all nodes up to this id that are not running, and waits until each is ready. */
-    TestCluster start(int upTo) throws Exception {
-        for (int nodeId = 1; nodeId <= upTo; nodeId++) {
+    /** Starts the nodes up to this id that are not running, and waits until all nodes are ready. */
+    TestCluster start(int maxNodeId) throws Exception {
+        for (int nodeId = 1; nodeId <= maxNodeId; nodeId++) {
             if (!running.containsKey(nodeId)) {
-                running.put(nodeId, Node.start(config(nodeId), FAIL));
+                launch(nodeId);
             }
         }
-        for (Node node : running.values()) {
-            node.ready().get(READY_SECONDS, TimeUnit.SECONDS);
+        for (int nodeId : runningIds()) {
+            node(nodeId).ready().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         }
         return this;
     }
 
-    /** Starts a node and waits until it is ready. */
+    /** Starts one node and waits until it is ready. */
     void startNode(int nodeId) throws Exception {
-        begin(nodeId).ready().get(READY_SECONDS, TimeUnit.SECONDS);
+        launch(nodeId).ready().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
-    /** Starts a node that may not become ready. */
-    Node begin(int nodeId) throws NodeStartException {
+    /** Starts one node without waiting for it. */
+    Node launch(int nodeId) throws NodeStartException {
         Node node = Node.start(config(nodeId), FAIL);
-        running.put(nodeId, node);
+        running.put(nodeId, new Running(node, new TestClient(node.address())));
         return node;
+    }
+
+    void stop(int nodeId) {
+        Running stopping = running(nodeId);
+        stopping.node().close();
+        running.remove(nodeId);
+        stopping.client().close();
+    }
+
+    void restartAll() throws Exception {
+        close();
+        start();
+    }
+
+    @Override
+    public void close() {
+        runningIds().forEach(this::stop);
+    }
+
+    /**
+     * Waits until a single request can be relied on: all running nodes are ready, have the same metadata and know the
+     * same leaders, no replica is moving, and each partition is led by its preferred leader if that node is running.
+     * Every Raft group must have a quorum.
+     */
+    void awaitStable() {
+        eventually().untilAsserted(() -> {
+            GetMetadataResponse metadata = metadata();
+            assertThat(metadata.hasError()).as("%s", metadata.getError()).isFalse();
+            assertThat(metadata.getMovesList()).isEmpty();
+            assertThat(metadata.getMetadataLeaderId()).isIn(runningIds());
+            Map<Integer, GetNodeStatusResponse> statuses = new HashMap<>();
+            for (int nodeId : runningIds()) {
+                GetNodeStatusResponse status = status(nodeId);
+                assertThat(status.getReady()).as("node %d is ready", nodeId).isTrue();
+                assertThat(status.getMetadataLeaderId()).isEqualTo(metadata.getMetadataLeaderId());
+                assertThat(metadata(nodeId).getMetadataVersion()).isEqualTo(metadata.getMetadataVersion());
+                statuses.put(nodeId, status);
+            }
+            for (TopicInfo topic : metadata.getTopicsList()) {
+                topic.getPartitionsList().forEach(partition -> assertStable(topic, partition, statuses));
+            }
+        });
+    }
+
+    private void assertStable(TopicInfo topic, PartitionInfo partition, Map<Integer, GetNodeStatusResponse> statuses) {
+        PartitionId id = TestClient.partition(topic.getTopicId(), partition.getPartition());
+        int preferred = partition.getReplicas(0);
+        int leader = statuses.containsKey(preferred) ? preferred : partition.getLeaderId();
+        String name = topic.getName() + "/" + partition.getPartition();
+        assertThat(leader).as("leader of %s", name).isIn(statuses.keySet());
+        statuses.forEach((nodeId, status) -> {
+            if (partition.getReplicasList().contains(nodeId)) {
+                assertThat(replica(status, id))
+                        .as("%s on node %d", name, nodeId)
+                        .get()
+                        .matches(replica -> replica.getLeaderId() == leader, "led by node " + leader)
+                        .matches(replica -> replica.getWritable() == (nodeId == leader), "writable on the leader");
+            }
+        });
     }
 
     Node node(int nodeId) {
-        Node node = running.get(nodeId);
-        if (node == null) {
-            throw new IllegalStateException("node " + nodeId + " does not run");
-        }
-        return node;
+        return running(nodeId).node();
+    }
+
+    TestClient client(int nodeId) {
+        return running(nodeId).client();
+    }
+
+    TestClient anyClient() {
+        return client(runningIds().get(0));
+    }
+
+    private Running running(int nodeId) {
+        return Objects.requireNonNull(running.get(nodeId), "node " + nodeId + " is not running");
     }
 
     List<Integer> runningIds() {
         return List.copyOf(running.keySet());
     }
 
-    void stop(int nodeId) {
-        node(nodeId).close();
-        running.remove(nodeId);
-    }
-
-    void stopAll() {
-        for (int nodeId : runningIds()) {
-            stop(nodeId);
-        }
-    }
-
-    /** Deletes the node's directory, as if its disk had been replaced. */
-    void wipe(int nodeId) throws IOException {
-        try (Stream<Path> files = Files.walk(folder.resolve("node-" + nodeId))) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
-    }
-
-    /** Names of the partition directories of a node. */
-    List<String> partitionsOnDisk(int nodeId) throws IOException {
-        try (Stream<Path> partitions =
-                Files.list(folder.resolve("node-" + nodeId).resolve("partitions"))) {
-            return partitions.map(path -> path.getFileName().toString()).toList();
-        }
+    NodeFiles files(int nodeId) {
+        return new NodeFiles(folder.resolve("node-" + nodeId));
     }
 
     NodeConfig config(int nodeId) throws NodeStartException {
@@ -125,41 +231,185 @@ final class TestCluster implements AutoCloseable {
         Map<String, String> settings = new HashMap<>();
         settings.put("cluster.id", "test");
         settings.put("node.id", String.valueOf(nodeId));
-        settings.put("data.dir", folder.resolve("node-" + nodeId).toString());
+        settings.put("data.dir", files(nodeId).root().toString());
         settings.put("listen", "127.0.0.1:0");
         settings.put("http.listen", "127.0.0.1:0");
-        settings.put("raft.listen", "127.0.0.1:" + raftPorts.get(nodeId - 1));
+        settings.put("kafka.listen", kafka ? "127.0.0.1:" + port("kafka", nodeId) : "");
+        settings.put("raft.listen", "127.0.0.1:" + raftPort(nodeId));
         settings.put(
                 "cluster.nodes",
                 IntStream.rangeClosed(1, founders)
-                        .mapToObj(id -> id + "@127.0.0.1:" + raftPorts.get(id - 1))
+                        .mapToObj(id -> id + "@127.0.0.1:" + raftPort(id))
                         .collect(Collectors.joining(",")));
-        settings.put("election.timeout.ms", "500");
+        settings.put("election.timeout.ms", "700");
+        // A stopped node is detected by its closed port, so this only guards against false suspicions.
+        settings.put("peer.silence.ms", "3000");
         settings.put("segment.bytes", "1048576");
-        // So small that every test takes checkpoints and purges Raft logs.
+        // These are so small that every test takes checkpoints and purges Raft logs.
         settings.put("raft.log.segment.bytes", "4096");
         settings.put("checkpoint.interval.ms", "500");
-        settings.put("leader.balance.interval.ms", "200");
+        settings.put("leader.balance.interval.ms", "100");
         settings.putAll(overrides);
         return settings;
     }
 
-    @Override
-    public void close() {
-        stopAll();
+    int raftPort(int nodeId) {
+        return port("raft", nodeId);
     }
 
-    private static List<Integer> freePorts(int count) throws IOException {
-        List<ServerSocket> held = new ArrayList<>();
-        try {
-            for (int i = 0; i < count; i++) {
-                held.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-            }
-            return held.stream().map(ServerSocket::getLocalPort).toList();
-        } finally {
-            for (ServerSocket socket : held) {
-                socket.close();
+    private int port(String listener, int nodeId) {
+        return ports.computeIfAbsent(listener + nodeId, key -> freePort());
+    }
+
+    private static int freePort() {
+        IOException failure = null;
+        for (int attempt = 0; attempt < PORTS; attempt++) {
+            int port = MIN_PORT + (int) (NEXT_PORT.getAndIncrement() % PORTS);
+            try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+                return socket.getLocalPort();
+            } catch (IOException inUse) {
+                failure = inUse;
             }
         }
+        throw new IllegalStateException("no free port", failure);
+    }
+
+    /** Creates a topic with one partition, and waits until the cluster is stable. */
+    PartitionId createPartition(String name) {
+        return createPartition(name, Map.of());
+    }
+
+    PartitionId createPartition(String name, Map<String, String> configs) {
+        return TestClient.partition(createStable(name, 1, configs), 0);
+    }
+
+    /** Creates a topic, and waits until the cluster is stable. Returns the topic's id. */
+    ByteString createStable(String name, int partitions, Map<String, String> configs) {
+        ByteString id = create(name, partitions, Math.min(3, founders), configs);
+        awaitStable();
+        return id;
+    }
+
+    /** Creates a topic without waiting for its leaders. Returns the topic's id. */
+    ByteString create(String name, int partitions) {
+        return create(name, partitions, Math.min(3, founders), Map.of());
+    }
+
+    ByteString create(String name, int partitions, int replicationFactor, Map<String, String> configs) {
+        CreateTopicResponse response = anyClient()
+                .cluster()
+                .createTopic(CreateTopicRequest.newBuilder()
+                        .setName(name)
+                        .setPartitions(partitions)
+                        .putAllConfigs(configs)
+                        .setReplicationFactor(replicationFactor)
+                        .build());
+        assertThat(response.hasError()).as("%s", response.getError()).isFalse();
+        return response.getTopic().getTopicId();
+    }
+
+    void setConfig(String topic, String key, String value) {
+        var response = anyClient()
+                .cluster()
+                .alterTopic(AlterTopicRequest.newBuilder()
+                        .setName(topic)
+                        .putSetConfigs(key, value)
+                        .build());
+        assertThat(response.hasError()).as("%s", response.getError()).isFalse();
+    }
+
+    /** Appends one batch exactly once, even if its leader changes meanwhile. Returns its base offset. */
+    long append(PartitionId id, String... values) {
+        return produce(id, TestClient.batch(newProducerId(), 0, values)).getBaseOffset();
+    }
+
+    long newProducerId() {
+        return nextProducerId.getAndIncrement();
+    }
+
+    /** Retries until a leader accepts the batch. It needs a producer id, or a retry could duplicate it. */
+    ProduceResponse produce(PartitionId id, ByteBuffer batch) {
+        return eventually()
+                .until(() -> client(leaderOf(id)).produce(id, batch.duplicate()), response -> !response.hasError());
+    }
+
+    FetchedPartition fetch(PartitionId id, long offset) {
+        return eventually()
+                .until(() -> client(leaderOf(id)).fetch(id, offset, 1_000), response -> !response.hasError());
+    }
+
+    /** The records of a small partition, as {@code offset=value}. */
+    List<String> readAll(PartitionId id) {
+        return TestClient.read(fetch(id, 0).getBatches());
+    }
+
+    long endOffset(PartitionId id) {
+        var request = ListOffsetsRequest.newBuilder()
+                .addPartitions(
+                        ListOffsetsPartition.newBuilder().setPartition(id).setLatest(true))
+                .build();
+        return eventually()
+                .until(
+                        () -> client(leaderOf(id)).broker().listOffsets(request).getPartitions(0),
+                        response -> !response.hasError())
+                .getOffset();
+    }
+
+    /** Waits until the partition has a leader that accepts records. */
+    int leaderOf(PartitionId id) {
+        return eventually()
+                .until(
+                        () -> runningIds().stream()
+                                .filter(nodeId -> replica(nodeId, id)
+                                        .filter(ReplicaStatus::getWritable)
+                                        .isPresent())
+                                .findFirst(),
+                        Optional::isPresent)
+                .orElseThrow();
+    }
+
+    Optional<ReplicaStatus> replica(int nodeId, PartitionId id) {
+        return replica(status(nodeId), id);
+    }
+
+    private static Optional<ReplicaStatus> replica(GetNodeStatusResponse status, PartitionId id) {
+        return status.getReplicasList().stream()
+                .filter(replica -> replica.getPartition().equals(id))
+                .findFirst();
+    }
+
+    GetNodeStatusResponse status(int nodeId) {
+        return client(nodeId).cluster().getNodeStatus(GetNodeStatusRequest.getDefaultInstance());
+    }
+
+    GetMetadataResponse metadata() {
+        return metadata(runningIds().get(0));
+    }
+
+    GetMetadataResponse metadata(int nodeId) {
+        return client(nodeId).cluster().getMetadata(GetMetadataRequest.getDefaultInstance());
+    }
+
+    /** Starts a move. The first target node becomes the preferred leader. */
+    void move(String topic, int partition, List<Integer> target) {
+        MoveReplicasResponse response = anyClient()
+                .cluster()
+                .moveReplicas(MoveReplicasRequest.newBuilder()
+                        .addMoves(ReplicaMove.newBuilder()
+                                .setTopic(topic)
+                                .setPartition(partition)
+                                .addAllTo(target))
+                        .build());
+        assertThat(response.hasError()).as("%s", response.getError()).isFalse();
+    }
+
+    void changeNode(int nodeId, ChangeNodeRequest.Change change) {
+        ChangeNodeResponse response = anyClient()
+                .cluster()
+                .changeNode(ChangeNodeRequest.newBuilder()
+                        .setNodeId(nodeId)
+                        .setChange(change)
+                        .build());
+        assertThat(response.hasError()).as("%s", response.getError()).isFalse();
     }
 }

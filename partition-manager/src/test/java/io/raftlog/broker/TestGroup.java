@@ -1,15 +1,17 @@
 package io.raftlog.broker;
 
+import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.AwaitGroupNewsRequest;
 import io.raftlog.protocol.v1.AwaitGroupNewsResponse;
 import io.raftlog.protocol.v1.CommitOffsetsRequest;
 import io.raftlog.protocol.v1.CommitOffsetsResponse;
 import io.raftlog.protocol.v1.DescribeGroupRequest;
+import io.raftlog.protocol.v1.DescribeGroupResponse;
 import io.raftlog.protocol.v1.Error;
 import io.raftlog.protocol.v1.FetchOffsetsRequest;
 import io.raftlog.protocol.v1.FetchOffsetsResponse;
@@ -21,7 +23,6 @@ import io.raftlog.protocol.v1.OffsetToCommit;
 import io.raftlog.protocol.v1.OwnedPartitions;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.protocol.v1.Subscription;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -32,35 +33,37 @@ import java.util.stream.Collectors;
 
 /** A consumer group over gRPC. Finds the coordinator, and waits until there is one. */
 final class TestGroup {
-    private static final Set<Integer> ELSEWHERE =
+    private static final Set<Integer> RETRY_ON_ANOTHER_NODE =
             Set.of(ErrorCode.NOT_COORDINATOR.id(), ErrorCode.COORDINATOR_LOADING.id(), ErrorCode.NOT_READY.id());
 
-    private final ConnectedCluster nodes;
+    private final TestCluster nodes;
     private final String groupId;
 
-    TestGroup(ConnectedCluster nodes, String groupId) {
+    TestGroup(TestCluster nodes, String groupId) {
         this.nodes = nodes;
         this.groupId = groupId;
     }
 
-    /** Asks one node after the other until the coordinator answers. */
-    <R> R ask(Function<GroupsGrpc.GroupsBlockingStub, R> question, Function<R, Error> error) {
-        return await().atMost(ConnectedCluster.DEADLINE)
+    /** Sends the request to each node in turn until the coordinator responds. */
+    <R> R call(Function<GroupsGrpc.GroupsBlockingStub, R> request, Function<R, Error> error) {
+        return eventually()
                 .until(
                         () -> {
-                            R answer = null;
-                            for (int node : nodes.cluster.runningIds()) {
-                                answer = question.apply(nodes.client(node).groups());
-                                assertThat(error.apply(answer).getCode())
-                                        .as(error.apply(answer).getMessage())
+                            R response = null;
+                            for (int node : nodes.runningIds()) {
+                                response = request.apply(nodes.client(node).groups());
+                                assertThat(error.apply(response).getCode())
+                                        .as(error.apply(response).getMessage())
                                         .isNotEqualTo(ErrorCode.INTERNAL.id());
-                                if (!ELSEWHERE.contains(error.apply(answer).getCode())) {
-                                    return answer;
+                                if (!RETRY_ON_ANOTHER_NODE.contains(
+                                        error.apply(response).getCode())) {
+                                    return response;
                                 }
                             }
-                            return answer;
+                            return response;
                         },
-                        answer -> !ELSEWHERE.contains(error.apply(answer).getCode()));
+                        response -> !RETRY_ON_ANOTHER_NODE.contains(
+                                error.apply(response).getCode()));
     }
 
     int coordinator() {
@@ -68,23 +71,23 @@ final class TestGroup {
     }
 
     GroupInfo describe() {
-        var answer = ask(
+        var response = call(
                 stub -> stub.describeGroup(
                         DescribeGroupRequest.newBuilder().setGroupId(groupId).build()),
-                response -> response.getError());
-        assertThat(answer.hasError()).as(answer.getError().toString()).isFalse();
-        return answer.getGroup();
+                DescribeGroupResponse::getError);
+        assertThat(response.hasError()).as(response.getError().toString()).isFalse();
+        return response.getGroup();
     }
 
     FetchOffsetsResponse offsets() {
-        return ask(
+        return call(
                 stub -> stub.fetchOffsets(
                         FetchOffsetsRequest.newBuilder().setGroupId(groupId).build()),
                 FetchOffsetsResponse::getError);
     }
 
     CommitOffsetsResponse commit(ByteString memberId, int epoch, PartitionId partition, long offset, boolean rewind) {
-        return ask(
+        return call(
                 stub -> stub.commitOffsets(CommitOffsetsRequest.newBuilder()
                         .setGroupId(groupId)
                         .setMemberId(memberId)
@@ -112,14 +115,14 @@ final class TestGroup {
     }
 
     /** Sends heartbeats of all members until each has partitions and all know the same generation. */
-    static void settle(Member... members) {
-        await().atMost(ConnectedCluster.DEADLINE).until(() -> {
+    static void awaitStable(Member... members) {
+        eventually().until(() -> {
             int epoch = -1;
             boolean same = true;
             Set<Integer> all = new TreeSet<>();
             int count = 0;
             for (Member member : members) {
-                member.beat();
+                member.heartbeat();
                 same &= epoch < 0 || epoch == member.epoch;
                 epoch = member.epoch;
                 all.addAll(member.owned());
@@ -132,7 +135,7 @@ final class TestGroup {
 
     final class Member {
         final ByteString id;
-        /** The same as answers show it. */
+        /** The id as responses show it. */
         final String shownId;
 
         private final String clientId;
@@ -147,34 +150,31 @@ final class TestGroup {
             this.subscription = subscription;
             UUID random = UUID.randomUUID();
             this.shownId = random.toString();
-            this.id = ByteString.copyFrom(ByteBuffer.allocate(16)
-                    .putLong(random.getMostSignificantBits())
-                    .putLong(random.getLeastSignificantBits())
-                    .flip());
+            this.id = ByteStrings.of(random);
         }
 
         GroupHeartbeatResponse join() {
             epoch = 0;
             owned = Set.of();
-            return beat();
+            return heartbeat();
         }
 
         GroupHeartbeatResponse leave() {
             epoch = -1;
-            return beat();
+            return heartbeat();
         }
 
         /** A static member leaves temporarily. */
-        GroupHeartbeatResponse leaveForAWhile() {
+        GroupHeartbeatResponse leaveTemporarily() {
             epoch = -2;
-            return beat();
+            return heartbeat();
         }
 
         int partitions() {
             return owned.size();
         }
 
-        GroupHeartbeatResponse beat() {
+        GroupHeartbeatResponse heartbeat() {
             GroupHeartbeatRequest.Builder request = GroupHeartbeatRequest.newBuilder()
                     .setGroupId(groupId)
                     .setMemberId(id)
@@ -185,24 +185,24 @@ final class TestGroup {
             if (epoch == 0) {
                 request.setRebalanceTimeoutMs(30_000).setSubscription(subscription);
             }
-            GroupHeartbeatResponse answer =
-                    ask(stub -> stub.groupHeartbeat(request.build()), GroupHeartbeatResponse::getError);
-            if (!answer.hasError()) {
-                epoch = answer.getMemberEpoch();
-                if (answer.hasAssignment()) {
-                    owned = answer.getAssignment().getTopicsList().stream()
+            GroupHeartbeatResponse response =
+                    call(stub -> stub.groupHeartbeat(request.build()), GroupHeartbeatResponse::getError);
+            if (!response.hasError()) {
+                epoch = response.getMemberEpoch();
+                if (response.hasAssignment()) {
+                    owned = response.getAssignment().getTopicsList().stream()
                             .flatMap(topic -> topic.getPartitionsList().stream()
                                     .map(number -> TestClient.partition(topic.getTopicId(), number)))
                             .collect(Collectors.toUnmodifiableSet());
                 }
             }
-            return answer;
+            return response;
         }
 
         /** Joins again if the member was removed: creating a topic may take longer than its session timeout. */
         void awaitPartitions(int count) {
-            await().atMost(ConnectedCluster.DEADLINE).until(() -> {
-                if (beat().hasError()) {
+            eventually().until(() -> {
+                if (heartbeat().hasError()) {
                     join();
                 }
                 return partitions() == count;
@@ -210,13 +210,13 @@ final class TestGroup {
         }
 
         /** Waits until the member's next heartbeat would change its assignment. */
-        boolean news(Duration longest) {
+        boolean awaitAssignmentChange(Duration maxWait) {
             AwaitGroupNewsRequest request = AwaitGroupNewsRequest.newBuilder()
                     .setGroupId(groupId)
                     .setMemberId(id)
-                    .setMaxWaitMs((int) longest.toMillis())
+                    .setMaxWaitMs((int) maxWait.toMillis())
                     .build();
-            return ask(stub -> stub.awaitGroupNews(request), AwaitGroupNewsResponse::getError)
+            return call(stub -> stub.awaitGroupNews(request), AwaitGroupNewsResponse::getError)
                     .getNews();
         }
 

@@ -1,24 +1,28 @@
 package io.raftlog.broker;
 
+import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.DeleteTopicRequest;
 import io.raftlog.protocol.v1.Error;
 import io.raftlog.protocol.v1.FetchedPartition;
+import io.raftlog.protocol.v1.GetCompactionRequest;
+import io.raftlog.protocol.v1.GetCompactionResponse;
 import io.raftlog.protocol.v1.GetMetadataRequest;
 import io.raftlog.protocol.v1.InitProducerRequest;
 import io.raftlog.protocol.v1.PartitionId;
+import io.raftlog.protocol.v1.ReplicaStatus;
+import io.raftlog.protocol.v1.TrimPartitionRequest;
+import io.raftlog.protocol.v1.TrimPartitionResponse;
 import io.raftlog.record.RecordBatch;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -27,18 +31,21 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three real nodes with real Raft groups, over gRPC. */
 class ThreeNodesTest {
-    private static ConnectedCluster nodes;
+    private static TestCluster nodes;
 
     @TempDir
     private static Path folder;
 
     @BeforeAll
     static void start() throws Exception {
-        nodes = new ConnectedCluster(folder, 3);
+        nodes = new TestCluster(folder, 3)
+                .with(TestCluster.STEADY_LEADERS)
+                .with(Map.of("retention.check.interval.ms", "200"))
+                .start();
     }
 
     @AfterAll
-    static void stop() throws Exception {
+    static void stop() {
         nodes.close();
     }
 
@@ -55,10 +62,10 @@ class ThreeNodesTest {
     }
 
     @Test
-    void aTopicIsKnownOnEveryNodeOnceItsCreationIsAnswered() {
+    void aTopicIsKnownOnEveryNodeOnceItsCreationIsAcknowledged() {
         nodes.create("known", 6);
 
-        for (int nodeId : nodes.cluster.runningIds()) {
+        for (int nodeId : nodes.runningIds()) {
             var metadata = nodes.client(nodeId)
                     .cluster()
                     .getMetadata(
@@ -71,9 +78,9 @@ class ThreeNodesTest {
 
     @Test
     void aRequestToTheWrongNodeIsRedirectedToTheLeader() throws Exception {
-        PartitionId id = TestClient.partition(nodes.create("hinted", 1), 0);
-        nodes.produce(id, TestClient.batch(-1, -1, "a"));
-        int leader = nodes.settledLeaderOf("hinted");
+        PartitionId id = nodes.createPartition("hinted");
+        nodes.append(id, "a");
+        int leader = nodes.leaderOf(id);
         int follower = leader % 3 + 1;
 
         Error error = nodes.client(follower)
@@ -83,29 +90,28 @@ class ThreeNodesTest {
         assertThat(error.getCode()).isEqualTo(ErrorCode.NOT_LEADER.id());
         assertThat(error.getLeader().getNodeId()).isEqualTo(leader);
         assertThat(error.getLeader().getPort())
-                .isEqualTo(nodes.cluster.node(leader).address().port());
+                .isEqualTo(nodes.node(leader).address().port());
         assertThat(error.getLeader().getLeaderEpoch()).isPositive();
     }
 
     @Test
-    void aFetchThatFindsNothingIsWokenByTheNextRecord() throws Exception {
-        PartitionId id = TestClient.partition(nodes.create("awaited", 1), 0);
-        nodes.produce(id, TestClient.batch(-1, -1, "a"));
-        TestClient leader = nodes.client(nodes.settledLeaderOf("awaited"));
-        leader.send(7, id, TestClient.batch(-1, -1, "b"));
+    void aWaitingFetchIsCompletedByTheNextRecord() throws Exception {
+        PartitionId id = nodes.createPartition("awaited");
+        nodes.append(id, "a");
+        TestClient leader = nodes.client(nodes.leaderOf(id));
+        var produced = leader.send(7, id, TestClient.batch(-1, -1, "b"));
 
         FetchedPartition fetched = leader.fetch(id, 1, 20_000);
 
-        assertThat(leader.nextAnswer().getCorrelationId()).isEqualTo(7);
+        assertThat(produced.join().getCorrelationId()).isEqualTo(7);
         assertThat(TestClient.read(fetched.getBatches())).containsExactly("1=b");
     }
 
     @Test
-    void theLargestBatchIsTakenAndReadAndOneByteMoreIsRefusedWithWhatToDo() throws Exception {
-        PartitionId id = TestClient.partition(
-                nodes.create("largest", 1, Map.of("max.message.bytes", "" + RecordBatch.MAX_BYTES)), 0);
-        nodes.produce(id, TestClient.batch(-1, -1, "a"));
-        TestClient leader = nodes.client(nodes.settledLeaderOf("largest"));
+    void theLargestBatchIsAcceptedAndOneByteMoreIsRefusedWithAHint() throws Exception {
+        PartitionId id = nodes.createPartition("largest", Map.of("max.message.bytes", "" + RecordBatch.MAX_BYTES));
+        nodes.append(id, "a");
+        TestClient leader = nodes.client(nodes.leaderOf(id));
         // The batch header, and the overhead of a record.
         String value = "x".repeat(RecordBatch.MAX_BYTES - RecordBatch.HEADER_BYTES - 13);
         ByteBuffer largest = TestClient.batch(5, 0, value);
@@ -133,27 +139,19 @@ class ThreeNodesTest {
 
         assertThat(deleted.hasError()).isFalse();
         // The ids of topic and partitions differ only in the last 32 bits.
-        String prefix = new UUID(
-                        id.asReadOnlyByteBuffer().getLong(0),
-                        id.asReadOnlyByteBuffer().getLong(8))
-                .toString()
-                .substring(0, 28);
-        await().atMost(ConnectedCluster.DEADLINE).untilAsserted(() -> {
-            for (int nodeId : nodes.cluster.runningIds()) {
+        String prefix = ByteStrings.uuid(id).toString().substring(0, 28);
+        eventually().untilAsserted(() -> {
+            for (int nodeId : nodes.runningIds()) {
                 assertThat(nodes.status(nodeId).getReplicasList())
                         .noneMatch(
                                 replica -> replica.getPartition().getTopicId().equals(id));
-                try (Stream<Path> left =
-                        Files.list(folder.resolve("node-" + nodeId).resolve("partitions"))) {
-                    assertThat(left)
-                            .noneMatch(path -> path.getFileName().toString().startsWith(prefix));
-                }
+                assertThat(nodes.files(nodeId).partitions()).noneMatch(name -> name.startsWith(prefix));
             }
         });
     }
 
     @Test
-    void addedPartitionsTakeRecords() throws Exception {
+    void addedPartitionsAcceptRecords() throws Exception {
         ByteString orders = nodes.create("grown", 1);
 
         var altered = nodes.client(3)
@@ -165,8 +163,81 @@ class ThreeNodesTest {
                         .build());
 
         assertThat(altered.getTopic().getPartitionsCount()).isEqualTo(2);
-        assertThat(nodes.produce(TestClient.partition(orders, 1), TestClient.batch(-1, -1, "a"))
-                        .hasError())
-                .isFalse();
+        assertThat(nodes.append(TestClient.partition(orders, 1), "a")).isZero();
+    }
+
+    @Test
+    void aTrimMovesTheStartOfEveryReplica() {
+        PartitionId id = nodes.createPartition("trimmed", Map.of("retention.ms", "-1"));
+        nodes.append(id, "a", "b", "c");
+
+        TrimPartitionResponse trimmed = trim(id, 2);
+        TrimPartitionResponse again = trim(id, 1);
+        TrimPartitionResponse beyond = trim(id, 4);
+
+        assertThat(trimmed.getLogStartOffset()).as("%s", trimmed).isEqualTo(2);
+        assertThat(again.getLogStartOffset()).isEqualTo(2);
+        assertThat(beyond.getError().getCode()).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE.id());
+        awaitLogStartOffset(id, 2);
+        assertThat(nodes.client(nodes.leaderOf(id)).fetch(id, 1, 0).getError().getCode())
+                .isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE.id());
+        assertThat(TestClient.read(
+                        nodes.client(nodes.leaderOf(id)).fetch(id, 2, 0).getBatches()))
+                .contains("2=c");
+    }
+
+    @Test
+    void aRetentionChangeAppliesToEveryReplicaWithoutARestart() {
+        PartitionId id = nodes.createPartition("forgotten", Map.of("retention.ms", "-1"));
+        nodes.append(id, "a", "b");
+
+        nodes.setConfig("forgotten", "retention.ms", "1");
+
+        awaitLogStartOffset(id, 2);
+        assertThat(nodes.endOffset(id)).isEqualTo(2);
+        nodes.setConfig("forgotten", "retention.ms", "-1");
+        nodes.awaitStable();
+        assertThat(nodes.append(id, "c")).isEqualTo(2);
+    }
+
+    @Test
+    void onlyACompactedTopicReportsItsCompactionProgress() {
+        PartitionId id = nodes.createPartition("compacted", Map.of("retention.ms", "-1"));
+        GetCompactionRequest request = GetCompactionRequest.newBuilder()
+                .setTopicId(id.getTopicId())
+                .setWithoutDelay(true)
+                .build();
+        assertThat(nodes.client(1).cluster().getCompaction(request).getError().getCode())
+                .isEqualTo(ErrorCode.INVALID_REQUEST.id());
+
+        nodes.setConfig("compacted", "cleanup.policy", "compact");
+
+        GetCompactionResponse compaction = nodes.client(1).cluster().getCompaction(request);
+        assertThat(compaction.hasError()).isFalse();
+        assertThat(compaction.getReplicasCount()).isEqualTo(1);
+        assertThat(nodes.client(nodes.leaderOf(id)).fetch(id, 0, 0).getError().getCode())
+                .isZero();
+    }
+
+    /** Retries if the leader changes, as an admin client does. A trim is idempotent. */
+    private static TrimPartitionResponse trim(PartitionId id, long before) {
+        TrimPartitionRequest request = TrimPartitionRequest.newBuilder()
+                .setPartition(id)
+                .setBeforeOffset(before)
+                .build();
+        return eventually()
+                .until(
+                        () -> nodes.client(nodes.leaderOf(id)).broker().trimPartition(request),
+                        response -> response.getError().getCode() != ErrorCode.NOT_LEADER.id()
+                                && response.getError().getCode() != ErrorCode.LEADERSHIP_LOST.id());
+    }
+
+    private static void awaitLogStartOffset(PartitionId id, long start) {
+        eventually()
+                .untilAsserted(() -> assertThat(List.of(1, 2, 3))
+                        .allSatisfy(node -> assertThat(nodes.status(node).getReplicasList())
+                                .filteredOn(replica -> replica.getPartition().equals(id))
+                                .extracting(ReplicaStatus::getLogStartOffset)
+                                .containsExactly(start)));
     }
 }

@@ -1,12 +1,11 @@
 package io.raftlog.broker;
 
+import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
-import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.protocol.v1.Heartbeat;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.protocol.v1.PeerGrpc;
@@ -17,6 +16,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,43 +24,43 @@ import org.junit.jupiter.api.io.TempDir;
 /** A node that has its partitions and votes in their groups, but cannot register, so that it is not ready. */
 @Slow("stops and starts nodes, and waits for elections")
 class UnreadyNodeTest {
-    private static final int WRITES = 20;
+    private static final int WRITES = 50;
 
     @TempDir
     private Path folder;
 
     @Test
-    void itDoesNotLeadWhatItWouldHaveToRefuse() throws Exception {
-        try (ConnectedCluster nodes = new ConnectedCluster(folder, 3)) {
-            ByteString orders = nodes.create("orders", 3);
+    void itDoesNotBecomeALeaderUntilItIsReady() throws Exception {
+        try (TestCluster nodes = new TestCluster(folder, 3).start()) {
+            ByteString orders = nodes.createStable("orders", 3, Map.of());
             PartitionId preferring = TestClient.partition(orders, partitionPreferring(nodes, 3));
-            await().atMost(ConnectedCluster.DEADLINE).until(() -> nodes.leaderOf(preferring) == 3);
-            nodes.produce(preferring, TestClient.batch(-1, -1, "a"));
+            eventually().until(() -> nodes.leaderOf(preferring) == 3);
+            nodes.append(preferring, "a");
             nodes.stop(2);
             nodes.stop(3);
-            new NodeFiles(folder.resolve("node-3")).loseVotes(HostedMetadataGroup.groupIdOf("test"));
+            nodes.files(3).loseVotes(TestCluster.METADATA_GROUP);
 
-            // The metadata group has no majority, so the node cannot be added again.
-            Node unready = nodes.begin(3);
+            // The metadata group has no quorum, so the node cannot be added again.
+            Node unready = nodes.launch(3);
 
-            nodes.produce(preferring, TestClient.batch(-1, -1, "b"));
-            // Enough writes to last longer than a balancer waits before a transfer. The ready nodes must accept them.
+            nodes.append(preferring, "b");
+            // The writes outlast the delay of the leader balancer. The ready node must accept them all.
             for (int write = 0; write < WRITES; write++) {
-                nodes.produce(preferring, TestClient.batch(-1, -1, "c"));
+                nodes.append(preferring, "c");
             }
             assertThat(heartbeatOf(unready).getTakesNoRecords()).isTrue();
             assertThat(unready.ready()).isNotDone();
-            assertThat(asked(unready, "/health/live")).isEqualTo(200);
-            assertThat(asked(unready, "/health/ready")).isEqualTo(503);
+            assertThat(httpStatus(unready, "/health/live")).isEqualTo(200);
+            assertThat(httpStatus(unready, "/health/ready")).isEqualTo(503);
 
             nodes.start();
             assertThat(heartbeatOf(unready).getTakesNoRecords()).isFalse();
-            assertThat(asked(unready, "/health/ready")).isEqualTo(200);
-            await().atMost(ConnectedCluster.DEADLINE).until(() -> nodes.leaderOf(preferring) == 3);
+            assertThat(httpStatus(unready, "/health/ready")).isEqualTo(200);
+            eventually().until(() -> nodes.leaderOf(preferring) == 3);
         }
     }
 
-    private static int asked(Node node, String path) throws Exception {
+    private static int httpStatus(Node node, String path) throws Exception {
         URI address = URI.create("http://" + node.httpAddress().orElseThrow() + path);
         return HttpClient.newHttpClient()
                 .send(HttpRequest.newBuilder(address).build(), HttpResponse.BodyHandlers.discarding())
@@ -74,7 +74,7 @@ class UnreadyNodeTest {
                 .build();
         try {
             return PeerGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(ConnectedCluster.DEADLINE.toSeconds(), TimeUnit.SECONDS)
+                    .withDeadlineAfter(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                     .watch(WatchRequest.newBuilder()
                             .setClusterId("test")
                             .setNodeId(1)
@@ -86,7 +86,7 @@ class UnreadyNodeTest {
         }
     }
 
-    private static int partitionPreferring(ConnectedCluster nodes, int nodeId) {
+    private static int partitionPreferring(TestCluster nodes, int nodeId) {
         return nodes.metadata().getTopics(0).getPartitionsList().stream()
                 .filter(partition -> partition.getReplicas(0) == nodeId)
                 .findFirst()

@@ -1,7 +1,7 @@
 package io.raftlog.broker;
 
+import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftlog.protocol.v1.ChangeNodeRequest;
 import io.raftlog.protocol.v1.MoveReplicasRequest;
@@ -10,78 +10,88 @@ import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.tier.Slow;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Slow("adds nodes and empties them")
+@Slow("adds, removes and rebuilds nodes")
 @Timeout(240)
-class ComingAndGoingNodesTest {
+class NodeReplacementTest {
     @TempDir
     Path folder;
 
-    private ConnectedCluster nodes;
+    private TestCluster nodes;
 
     @BeforeEach
     void start() throws Exception {
-        nodes = new ConnectedCluster(folder, 3, 4);
+        nodes = new TestCluster(folder, 3).start();
     }
 
     @AfterEach
-    void stop() throws InterruptedException {
+    void stop() {
         nodes.close();
     }
 
     @Test
-    void aFourthNodeJoinsTakesItsShareAndReplacesADeadOne() throws Exception {
-        PartitionId id = TestClient.partition(nodes.create("orders", 4), 0);
-        nodes.produce(id, TestClient.batch(-1, -1, "a", "b"));
+    void aFourthNodeJoinsGetsReplicasAndReplacesADeadNode() throws Exception {
+        PartitionId id = TestClient.partition(nodes.createStable("orders", 4, Map.of()), 0);
+        nodes.append(id, "a", "b");
 
         nodes.start(4);
-        assertThat(nodes.replicasOfNodes()).doesNotContainKey(4);
+        nodes.awaitStable();
+        assertThat(replicasPerNode()).doesNotContainKey(4);
         var planned = nodes.anyClient()
                 .cluster()
                 .moveReplicas(MoveReplicasRequest.newBuilder().setEvenOut(true).build());
         assertThat(planned.hasError()).as(planned.getError().toString()).isFalse();
-        nodes.awaitNoMoves();
+        nodes.awaitStable();
 
-        assertThat(nodes.replicasOfNodes())
+        assertThat(replicasPerNode())
                 .containsOnlyKeys(1, 2, 3, 4)
                 .allSatisfy((nodeId, held) -> assertThat(held).isEqualTo(3));
         assertThat(nodes.readAll(id)).containsExactly("0=a", "1=b");
 
         nodes.stop(1);
         nodes.changeNode(1, ChangeNodeRequest.Change.REMOVE_WITH_REPLICAS);
-        await().atMost(ConnectedCluster.DEADLINE)
+        eventually()
                 .untilAsserted(() -> assertThat(nodes.metadata().getNodesList())
                         .extracting(NodeInfo::getNodeId)
                         .containsExactly(2, 3, 4));
 
-        assertThat(nodes.replicasOfNodes())
+        assertThat(replicasPerNode())
                 .containsOnlyKeys(2, 3, 4)
                 .allSatisfy((nodeId, held) -> assertThat(held).isEqualTo(4));
-        nodes.produce(id, TestClient.batch(-1, -1, "c"));
+        nodes.append(id, "c");
         assertThat(nodes.readAll(id)).containsExactly("0=a", "1=b", "2=c");
     }
 
     @Test
-    void aNodeWhoseDiskWasReplacedComesBackByItselfWithEverything() throws Exception {
-        PartitionId id = TestClient.partition(nodes.create("orders", 2), 0);
-        nodes.produce(id, TestClient.batch(-1, -1, "a", "b"));
+    void aNodeWithAReplacedDiskRebuildsAllItsReplicas() throws Exception {
+        PartitionId id = TestClient.partition(nodes.createStable("orders", 2, Map.of()), 0);
+        nodes.append(id, "a", "b");
         nodes.stop(3);
-        nodes.produce(id, TestClient.batch(-1, -1, "c"));
-        nodes.cluster.wipe(3);
+        nodes.append(id, "c");
+        nodes.files(3).wipe();
 
         nodes.start();
-        nodes.awaitNoMoves();
-        await().atMost(ConnectedCluster.DEADLINE).until(() -> nodes.status(3).getReplicasCount() == 2);
+        nodes.awaitStable();
+        assertThat(nodes.status(3).getReplicasCount()).isEqualTo(2);
 
-        // It votes again: without it, two of the three nodes would be down.
+        // With node 1 stopped, the quorum needs the rebuilt node.
         nodes.stop(1);
-        nodes.produce(id, TestClient.batch(-1, -1, "d"));
+        nodes.append(id, "d");
         assertThat(nodes.readAll(id)).containsExactly("0=a", "1=b", "2=c", "3=d");
-        assertThat(nodes.cluster.runningIds()).isEqualTo(List.of(2, 3));
+        assertThat(nodes.runningIds()).isEqualTo(List.of(2, 3));
+    }
+
+    private Map<Integer, Long> replicasPerNode() {
+        return nodes.metadata().getTopicsList().stream()
+                .flatMap(topic -> topic.getPartitionsList().stream())
+                .flatMap(partition -> partition.getReplicasList().stream())
+                .collect(Collectors.groupingBy(nodeId -> nodeId, Collectors.counting()));
     }
 }
