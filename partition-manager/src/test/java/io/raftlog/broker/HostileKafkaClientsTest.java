@@ -1,5 +1,8 @@
 package io.raftlog.broker;
 
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,6 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** Clients that send invalid data to a real node's Kafka port, or too much, or half of it, while another works with it. */
 @Slow("thousands of malicious connections")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class HostileKafkaClientsTest extends AttackedNode {
     private static final int ROUNDS = 20;
     private static final int RESPONSE_TIMEOUT_MS = 200;
@@ -29,6 +33,8 @@ class HostileKafkaClientsTest extends AttackedNode {
         return new RawKafkaClient(cluster().node(1).kafkaAddress().orElseThrow());
     }
 
+    /** Runs first, because the node does not log a kind of fault again that another test has just caused. */
+    @Order(1)
     @Test
     void garbageClosesItsConnectionAndEachKindIsLoggedOnceWithItsHost() throws Exception {
         Random random = new Random(42);
