@@ -39,25 +39,25 @@ import org.slf4j.LoggerFactory;
  */
 final class BackgroundTasks implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackgroundTasks.class);
-    private static final Duration RECONCILE_AT_LEAST_EVERY = Duration.ofSeconds(10);
-    private static final Duration LOOK_AT_LEVELS_EVERY = Duration.ofSeconds(1);
-    private static final Duration RECONCILE_AGAIN_AFTER_FAILURE = Duration.ofSeconds(1);
+    private static final Duration RECONCILE_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration LEVEL_CHECK_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration RECONCILE_BACKOFF = Duration.ofSeconds(1);
 
     private final LatestMetadata images;
     private final NodeReadiness readiness;
     private final Registration registration;
-    private final CompletableFuture<Void> expelled = new CompletableFuture<>();
-    private final PeriodicTask registering;
-    private final PeriodicTask reconciling;
-    private final PeriodicTask balancing;
-    private final PeriodicTask watchingSpace;
-    private final PeriodicTask givingAway;
+    private final CompletableFuture<Void> removed = new CompletableFuture<>();
+    private final PeriodicTask registrationTask;
+    private final PeriodicTask reconcileTask;
+    private final PeriodicTask balancerTask;
+    private final PeriodicTask diskSpaceTask;
+    private final PeriodicTask handoverTask;
     private final LogMaintenance logs;
-    private final PeriodicTask moving;
-    private final PeriodicTask admitting;
-    private final PeriodicTask checkingPorts;
-    private final PeriodicTask logging;
-    private final PeriodicTask raising;
+    private final PeriodicTask moverTask;
+    private final PeriodicTask votersTask;
+    private final PeriodicTask portCheckTask;
+    private final PeriodicTask noticeLogTask;
+    private final PeriodicTask levelTask;
 
     BackgroundTasks(NodeContext node, Storage storage, Consensus consensus, Serving serving, LogMaintenance logs) {
         NodeConfig config = node.config();
@@ -69,7 +69,7 @@ final class BackgroundTasks implements AutoCloseable {
         this.readiness = serving.readiness();
         this.logs = logs;
         this.registration = registration(node, storage, consensus, serving);
-        this.registering = new PeriodicTask("registration", registration::attempt);
+        this.registrationTask = new PeriodicTask("registration", registration::attempt);
         ReplicaReconciler reconciler = new ReplicaReconciler(
                 nodeId,
                 metadataGroupId,
@@ -78,7 +78,7 @@ final class BackgroundTasks implements AutoCloseable {
                 storage.replicas(),
                 storage.directory().newReplicas(),
                 consensus.reports()::report);
-        this.reconciling = new PeriodicTask("reconciler", () -> reconcile(reconciler));
+        this.reconcileTask = new PeriodicTask("reconciler", () -> reconcile(reconciler));
         LeaderBalancer balancer = new LeaderBalancer(
                 nodeId,
                 images::latest,
@@ -86,35 +86,35 @@ final class BackgroundTasks implements AutoCloseable {
                 transfer,
                 consensus.liveness()::mayLead,
                 id -> storage.replicas().find(id).ifPresent(LocalPartition::appendNoOp));
-        this.balancing = new PeriodicTask("leader-balancer", () -> {
-            balancer.pass();
+        this.balancerTask = new PeriodicTask("leader-balancer", () -> {
+            balancer.run();
             return config.timing().leaderBalance();
         });
-        this.watchingSpace = new PeriodicTask("disk-space", storage.space()::look);
-        this.givingAway = new PeriodicTask(
+        this.diskSpaceTask = new PeriodicTask("disk-space", storage.space()::check);
+        this.handoverTask = new PeriodicTask(
                 "refusal-handover",
                 new RefusalHandover(
                         storage.space()::low,
                         () -> serving.gate().refusal().isEmpty(),
                         groups,
                         transfer,
-                        consensus.liveness()::mayLead)::pass);
+                        consensus.liveness()::mayLead)::run);
         MetadataVoters voters = new MetadataVoters(
                 nodeId, metadataGroupId, config.foundingNodes(), groups, consensus.reports()::report, transfer);
-        this.admitting = new PeriodicTask("metadata-voters", () -> voters.pass(images.latest()));
+        this.votersTask = new PeriodicTask("metadata-voters", () -> voters.run(images.latest()));
         RaftPortCheck ports = ports(config, consensus);
         node.notices().add(ports::notices);
-        this.checkingPorts = new PeriodicTask("raft-ports", ports::pass);
-        this.logging = new PeriodicTask("notices", new NoticeLog(node.notices()::all)::pass);
+        this.portCheckTask = new PeriodicTask("raft-ports", ports::run);
+        this.noticeLogTask = new PeriodicTask("notices", new NoticeLog(node.notices()::all)::run);
         LevelRaiser raiser = new LevelRaiser(consensus.levels());
-        this.raising = new PeriodicTask("cluster-level", () -> {
+        this.levelTask = new PeriodicTask("cluster-level", () -> {
             boolean leads = consensus.metadata().leaderId() == nodeId;
-            raiser.look(images.latest(), leads, System.nanoTime())
+            raiser.poll(images.latest(), leads, System.nanoTime())
                     .ifPresent(command -> raise(consensus.metadata(), command));
-            return LOOK_AT_LEVELS_EVERY;
+            return LEVEL_CHECK_INTERVAL;
         });
         ReplicaMover mover = new ReplicaMover(nodeId, groups, consensus.reports()::report, transfer);
-        this.moving = new PeriodicTask("replica-mover", () -> mover.pass(images.latest()));
+        this.moverTask = new PeriodicTask("replica-mover", () -> mover.run(images.latest()));
     }
 
     private RaftPortCheck ports(NodeConfig config, Consensus consensus) {
@@ -131,15 +131,14 @@ final class BackgroundTasks implements AutoCloseable {
     }
 
     /**
-     * Where a node is if its machine has got another address. Its groups keep the first one for ever, but each time it
-     * starts it tells anew where its port for clients is.
+     * The node's Raft address if its host has changed. Its Raft groups keep the first address, but it registers its client address at each start.
      */
     private Optional<NodeAddress> movedTo(RaftMember node) {
         return images.latest()
                 .node(node.nodeId())
                 .map(known -> new NodeAddress(
                         known.clientAddress().host(), node.address().port()))
-                .filter(told -> !told.equals(node.address()));
+                .filter(address -> !address.equals(node.address()));
     }
 
     private static Registration registration(NodeContext node, Storage storage, Consensus consensus, Serving serving) {
@@ -178,60 +177,60 @@ final class BackgroundTasks implements AutoCloseable {
             gate.open();
             images.listen(image -> {
                 if (!registration.isKnownTo(image)) {
-                    expelled.completeExceptionally(registration.removed());
+                    removed.completeExceptionally(registration.removed());
                 }
-                reconciling.wake();
-                moving.wake();
+                reconcileTask.wake();
+                moverTask.wake();
             });
-            reconciling.wake();
-            balancing.wake();
+            reconcileTask.wake();
+            balancerTask.wake();
             logs.start();
-            moving.wake();
-            admitting.wake();
-            raising.wake();
+            moverTask.wake();
+            votersTask.wake();
+            levelTask.wake();
         });
-        registering.wake();
-        checkingPorts.wake();
-        logging.wake();
-        watchingSpace.wake();
-        givingAway.wake();
+        registrationTask.wake();
+        portCheckTask.wake();
+        noticeLogTask.wake();
+        diskSpaceTask.wake();
+        handoverTask.wake();
         return admitted;
     }
 
     /** Fails when the cluster has removed this node. */
-    CompletableFuture<Void> expelled() {
-        return expelled;
+    CompletableFuture<Void> removed() {
+        return removed;
     }
 
     /** Stops moving leadership and replicas. */
     void stopBalancing() {
-        balancing.breakOff();
-        moving.breakOff();
-        admitting.breakOff();
-        raising.breakOff();
+        balancerTask.interrupt();
+        moverTask.interrupt();
+        votersTask.interrupt();
+        levelTask.interrupt();
     }
 
     @Override
     public void close() {
-        registering.breakOff();
-        checkingPorts.breakOff();
-        logging.breakOff();
-        balancing.breakOff();
-        givingAway.breakOff();
-        watchingSpace.close();
-        moving.breakOff();
-        admitting.breakOff();
-        raising.breakOff();
-        reconciling.close();
+        registrationTask.interrupt();
+        portCheckTask.interrupt();
+        noticeLogTask.interrupt();
+        balancerTask.interrupt();
+        handoverTask.interrupt();
+        diskSpaceTask.close();
+        moverTask.interrupt();
+        votersTask.interrupt();
+        levelTask.interrupt();
+        reconcileTask.close();
     }
 
     private static void raise(MetadataGroup metadata, Command command) {
         LOG.info(
-                "every node can do cluster level {}: raising it",
+                "every node supports cluster level {}: raising it",
                 command.getRaiseLevel().getLevel());
         metadata.propose(command).whenComplete((reply, failure) -> {
             if (failure != null || reply instanceof MetadataReply.Refused) {
-                LOG.info("the cluster level was not raised; it is tried again: {}", failure == null ? reply : failure);
+                LOG.info("the cluster level was not raised; it will be retried: {}", failure == null ? reply : failure);
             }
         });
     }
@@ -239,11 +238,11 @@ final class BackgroundTasks implements AutoCloseable {
     private Duration reconcile(ReplicaReconciler reconciler) {
         MetadataImage image = images.latest();
         boolean settled = reconciler.reconcile(image);
-        logs.follow(image);
+        logs.applyConfigs(image);
         if (settled && !readiness.reached().isDone()) {
             LOG.info("the node is ready");
         }
         readiness.set(settled);
-        return settled ? RECONCILE_AT_LEAST_EVERY : RECONCILE_AGAIN_AFTER_FAILURE;
+        return settled ? RECONCILE_INTERVAL : RECONCILE_BACKOFF;
     }
 }

@@ -75,7 +75,7 @@ record Consensus(
         QuarantinedReplicas quarantined = new QuarantinedReplicas(
                 config.nodeId(), storage.directory().raft(), metadataGroupId, groups, images::latest);
         node.notices().add(quarantined::notices);
-        node.notices().add(() -> StaleMetadataNotice.notices(config.nodeId(), freshness));
+        node.notices().add(() -> NodeNotices.staleMetadata(config.nodeId(), freshness));
         node.notices().add(new MetadataVoterStatus(config.nodeId(), metadataGroupId, groups, images::latest)::notices);
         HostedMetadataGroup metadata = new HostedMetadataGroup(
                 host, metadataGroupId, config.foundingNodes(), images::latest, MetadataGroup.TIMEOUT);

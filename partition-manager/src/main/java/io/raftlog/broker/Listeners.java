@@ -87,7 +87,7 @@ final class Listeners {
             throws NodeStartException {
         requireKnownHost(listen, ConfigKeys.KAFKA_LISTEN);
         try {
-            return KafkaListener.start(listen, clock, OpenFileLimit.now().most(), backend);
+            return KafkaListener.start(listen, clock, OpenFileLimit.now().max(), backend);
         } catch (IOException | RuntimeException e) {
             throw refusal("the port for Kafka clients", listen, ConfigKeys.KAFKA_LISTEN, e);
         }
@@ -116,7 +116,7 @@ final class Listeners {
                 return new NodeStartException(
                         ErrorCode.TOO_MANY_OPEN_FILES,
                         what + " did not start: this process may have "
-                                + OpenFileLimit.now().most()
+                                + OpenFileLimit.now().max()
                                 + " files open, too few for the replicas that the node holds",
                         HaltNote.MORE_FILES,
                         failure);

@@ -156,7 +156,7 @@ public final class Node implements AutoCloseable {
     }
 
     private void startTasks() {
-        tasks.start(serving.gate()).thenCompose(admitted -> tasks.expelled()).exceptionally(refused -> {
+        tasks.start(serving.gate()).thenCompose(admitted -> tasks.removed()).exceptionally(refused -> {
             // Not on the registration thread: stopping waits for that thread to end.
             new Thread(() -> refused(refused), "raftlog-stop").start();
             return null;
@@ -179,7 +179,7 @@ public final class Node implements AutoCloseable {
         tasks.stopBalancing();
         try {
             // Keep serving meanwhile, so that refused clients are redirected to the new leaders.
-            handover.handOverForGood(HANDOVER_TIMEOUT);
+            handover.handOverBeforeStop(HANDOVER_TIMEOUT);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -34,7 +34,7 @@ record NodeContext(
         Optional<Monitoring> monitoring = Monitoring.start(config, images, resources);
         ClusterClock clock = new ClusterClock(InstantSource.system(), System::nanoTime);
         NodeNotices notices = new NodeNotices();
-        notices.add(() -> ClockSkewNotice.notices(config.nodeId(), clock));
+        notices.add(() -> NodeNotices.clockSkew(config.nodeId(), clock));
         return new NodeContext(
                 config, images, clock, notices, resources.add(NodeThreads.start()), monitoring, resources);
     }

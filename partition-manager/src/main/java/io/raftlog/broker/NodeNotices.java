@@ -1,16 +1,28 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.cluster.liveness.ClusterClock;
+import io.raftlog.broker.cluster.liveness.MetadataFreshness;
 import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.protocol.ErrorCode;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /**
- * The sources of the notices in a node's status. Each is asked whenever the status is.
+ * The sources of the notices in a node's status. Each is queried for every status request.
  *
  * <p>Thread-safe.
  */
 final class NodeNotices {
+    /** More than the skew of synchronized clocks plus the delay of a heartbeat. */
+    private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
+
+    /** Longer than replication plus an election in the metadata group. */
+    private static final Duration MAX_METADATA_LAG = Duration.ofSeconds(30);
+
     private final List<Supplier<List<StatusNotice>>> sources = new CopyOnWriteArrayList<>();
 
     void add(Supplier<List<StatusNotice>> source) {
@@ -19,5 +31,37 @@ final class NodeNotices {
 
     List<StatusNotice> all() {
         return sources.stream().flatMap(source -> source.get().stream()).toList();
+    }
+
+    /** Warns if this node's clock differs from the cluster time. */
+    static List<StatusNotice> clockSkew(int nodeId, ClusterClock clock) {
+        Instant own = Instant.ofEpochMilli(clock.ownMillis());
+        Instant cluster = clock.instant();
+        if (Duration.between(own, cluster).abs().compareTo(MAX_CLOCK_SKEW) <= 0) {
+            return List.of();
+        }
+        return List.of(new StatusNotice(
+                ErrorCode.CLOCK_APART,
+                "by the clock of node " + nodeId + " it is " + seconds(own) + ", by the clocks of most nodes "
+                        + seconds(cluster),
+                "set the clock of its machine, and keep it synchronised (chronyd, systemd-timesyncd)",
+                false));
+    }
+
+    private static Instant seconds(Instant time) {
+        return time.truncatedTo(ChronoUnit.SECONDS);
+    }
+
+    /** Warns if this node's copy of the metadata no longer follows the metadata group. */
+    static List<StatusNotice> staleMetadata(int nodeId, MetadataFreshness freshness) {
+        return freshness.lag().filter(lag -> lag.age().compareTo(MAX_METADATA_LAG) > 0).stream()
+                .map(lag -> new StatusNotice(
+                        ErrorCode.METADATA_BEHIND,
+                        "node " + nodeId + " knows the metadata up to change " + lag.ownVersion() + "; node "
+                                + lag.node() + " had change " + lag.otherVersion() + " "
+                                + lag.age().toSeconds() + " s ago",
+                        "see what its log says of the metadata group; a restart makes it read the metadata again",
+                        false))
+                .toList();
     }
 }

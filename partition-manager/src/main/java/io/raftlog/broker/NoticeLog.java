@@ -12,15 +12,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs what a node reports in its status, for those who read logs. A node also prints this log to standard error. Only
- * the first notice with a code is logged until there is none with it, because their numbers change all the time.
+ * Logs the notices of a node's status. This logger also writes to standard error. Each error code is logged once until it clears, because the numbers in the messages keep changing.
  *
  * <p>Confined to one thread.
  */
 final class NoticeLog {
     private static final Logger LOG = LoggerFactory.getLogger(NoticeLog.class);
-    /** A notice is logged when it is seen for the second time. Nodes that start together miss each other for a moment. */
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    /** A notice is logged at the second poll that sees it, because nodes that start together are briefly unreachable. */
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     private final Supplier<List<StatusNotice>> notices;
     private Set<ErrorCode> seen = Set.of();
@@ -31,7 +30,7 @@ final class NoticeLog {
     }
 
     /** Returns the delay before the next pass. */
-    Duration pass() {
+    Duration run() {
         List<StatusNotice> now =
                 notices.get().stream().filter(notice -> !notice.over()).toList();
         for (StatusNotice notice : now) {
@@ -41,6 +40,6 @@ final class NoticeLog {
         }
         seen = now.stream().map(StatusNotice::code).collect(Collectors.toSet());
         logged.retainAll(seen);
-        return PAUSE;
+        return POLL_INTERVAL;
     }
 }

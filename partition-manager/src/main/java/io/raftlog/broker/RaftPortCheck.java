@@ -19,27 +19,26 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Connects to the Raft ports of all nodes, its own included, and warns of those that do not answer although their node
- * runs. The causes are settings that fit this machine only, a changed address, and firewalls; without this check nothing
- * would tell them from a node that is down.
+ * Connects to the Raft ports of all nodes, its own included, and warns of those that are unreachable although their node
+ * runs. The causes are settings that fit this machine only, a changed address, and firewalls; without this check they would look like a node that is down.
  *
  * <p>Thread-safe; one thread checks.
  */
 final class RaftPortCheck {
-    private static final Duration PAUSE = Duration.ofSeconds(2);
-    /** A node that starts, or is busy for a moment, misses one. */
-    private static final int ATTEMPTS = 2;
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
+    /** A node that is starting or briefly busy may fail one check. */
+    private static final int MIN_FAILURES = 2;
 
     private final RaftMember self;
     private final NodeAddress listen;
     private final Supplier<Collection<RaftMember>> nodes;
     private final BooleanSupplier admitted;
     private final IntPredicate runs;
-    private final Function<RaftMember, Optional<String>> contact;
-    /** Why a node's port does not answer, by node. */
-    private final Map<Integer, Silence> silent = new ConcurrentSkipListMap<>();
+    private final Function<RaftMember, Optional<String>> probe;
+    /** Why a node's port is unreachable, by node. */
+    private final Map<Integer, Failure> failures = new ConcurrentSkipListMap<>();
 
-    private record Silence(NodeAddress address, String reason, int attempts) {
+    private record Failure(NodeAddress address, String reason, int attempts) {
         @Override
         public String toString() {
             return address + " (" + reason + ")";
@@ -51,7 +50,7 @@ final class RaftPortCheck {
      * @param nodes the other nodes, with the addresses of their Raft ports
      * @param admitted whether the cluster has accepted this node; before, a majority of the nodes may still be missing
      * @param runs whether there are heartbeats of a node, which arrive through its client port
-     * @param contact why a Raft port does not answer; empty if it does
+     * @param probe why a Raft port is unreachable; empty if it is reachable
      */
     RaftPortCheck(
             RaftMember self,
@@ -59,38 +58,38 @@ final class RaftPortCheck {
             Supplier<Collection<RaftMember>> nodes,
             BooleanSupplier admitted,
             IntPredicate runs,
-            Function<RaftMember, Optional<String>> contact) {
+            Function<RaftMember, Optional<String>> probe) {
         this.self = self;
         this.listen = listen;
         this.nodes = nodes;
         this.admitted = admitted;
         this.runs = runs;
-        this.contact = contact;
+        this.probe = probe;
     }
 
     /** Returns the delay before the next check. */
-    Duration pass() {
+    Duration run() {
         check(self);
         Collection<RaftMember> others = nodes.get();
         others.forEach(this::check);
-        silent.keySet().removeIf(id -> isOther(id) && others.stream().noneMatch(node -> node.nodeId() == id));
-        return PAUSE;
+        failures.keySet().removeIf(id -> isOther(id) && others.stream().noneMatch(node -> node.nodeId() == id));
+        return CHECK_INTERVAL;
     }
 
     private void check(RaftMember node) {
-        contact.apply(node)
+        probe.apply(node)
                 .ifPresentOrElse(
-                        reason -> silent.merge(
+                        reason -> failures.merge(
                                 node.nodeId(),
-                                new Silence(node.address(), reason, 1),
-                                (before, now) -> new Silence(now.address, now.reason, before.attempts + 1)),
-                        () -> silent.remove(node.nodeId()));
+                                new Failure(node.address(), reason, 1),
+                                (before, now) -> new Failure(now.address, now.reason, before.attempts + 1)),
+                        () -> failures.remove(node.nodeId()));
     }
 
     List<StatusNotice> notices() {
         List<StatusNotice> notices = new ArrayList<>();
-        Silence own = silent.get(self.nodeId());
-        if (own != null && own.attempts >= ATTEMPTS) {
+        Failure own = failures.get(self.nodeId());
+        if (own != null && own.attempts >= MIN_FAILURES) {
             notices.add(notice(
                     "other nodes connect to node " + self.nodeId() + " at " + own + ", and it does not answer there: it"
                             + " listens on " + listen,
@@ -98,10 +97,10 @@ final class RaftPortCheck {
                             + " another address, see docs/operations.md"));
         }
         if (admitted.getAsBoolean()) {
-            silentButRunning().forEach(notices::add);
+            unreachableButRunning().forEach(notices::add);
         } else if (others().findAny().isPresent()) {
             notices.add(notice(
-                    "node " + self.nodeId() + " waits for a majority of the nodes in cluster.nodes; no answer from "
+                    "node " + self.nodeId() + " waits for a majority of the nodes in cluster.nodes; no response from "
                             + others().map(each -> "node " + each.getKey() + " at " + each.getValue())
                                     .collect(Collectors.joining(", ")),
                     "start them; if they run, open their ports in the firewalls, and compare cluster.nodes and"
@@ -110,7 +109,7 @@ final class RaftPortCheck {
         return notices;
     }
 
-    private Stream<StatusNotice> silentButRunning() {
+    private Stream<StatusNotice> unreachableButRunning() {
         return others().filter(each -> runs.test(each.getKey()))
                 .map(each -> notice(
                         "node " + each.getKey() + " runs, but node " + self.nodeId()
@@ -119,9 +118,9 @@ final class RaftPortCheck {
                                 + each.getKey()));
     }
 
-    private Stream<Map.Entry<Integer, Silence>> others() {
-        return silent.entrySet().stream()
-                .filter(each -> isOther(each.getKey()) && each.getValue().attempts >= ATTEMPTS);
+    private Stream<Map.Entry<Integer, Failure>> others() {
+        return failures.entrySet().stream()
+                .filter(each -> isOther(each.getKey()) && each.getValue().attempts >= MIN_FAILURES);
     }
 
     private boolean isOther(int node) {

@@ -5,7 +5,6 @@ import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.halt.HaltNotes;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.DataDirectory;
-import io.raftlog.broker.storage.DiskSpace;
 import io.raftlog.broker.storage.DiskSpaceGuard;
 import io.raftlog.broker.storage.HaltHistory;
 import io.raftlog.broker.storage.NativeCodecs;
@@ -40,8 +39,8 @@ record Storage(
         node.notices().add(halts::notices);
         List<StatusNotice> codecs = NativeCodecs.prepare(config.nodeId(), directory.nativeLibraries());
         node.notices().add(() -> codecs);
-        DiskSpaceGuard space = DiskSpace.open(directory.root(), config.disk());
-        node.notices().add(() -> DiskSpace.notices(space));
+        DiskSpaceGuard space = DiskSpaceGuard.open(directory.root(), config.disk());
+        node.notices().add(space::notices);
         NodeSeeds seeds = node.resources().add(NodeSeeds.start());
         OpenReplicas replicas = new OpenReplicas(
                 directory,

@@ -20,8 +20,7 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kafka's topic settings that change nothing here. They are taken with Kafka's ranges, because MirrorMaker and other tools
- * copy them from topics of Kafka. Only a value that asks for a guarantee which raftlog does not give is refused.
+ * Kafka's topic settings that have no effect here. They are accepted with Kafka's ranges, because MirrorMaker and other tools copy them from Kafka topics. Only a value that requests a guarantee which raftlog does not give is refused.
  */
 final class AcceptedConfigs {
     private static final String FLUSHED = "every record is on disk before it is acknowledged";
@@ -56,14 +55,14 @@ final class AcceptedConfigs {
                 "a replica that lacks acknowledged records never leads");
     }
 
-    /** Kept and shown as they were set, and never among what holds for a topic. */
+    /** These are stored and shown as they were set, but are not among a topic's effective settings. */
     static final Set<String> WITHOUT_EFFECT = Set.copyOf(IGNORED.names());
 
     private AcceptedConfigs() {}
 
     private static void ignore(
-            String key, ConfigDef.Type type, Object byDefault, ConfigDef.@Nullable Validator range, String reason) {
-        IGNORED.define(key, type, byDefault, range, Importance.LOW, "Without effect: " + reason + ".");
+            String key, ConfigDef.Type type, Object defaultValue, ConfigDef.@Nullable Validator range, String reason) {
+        IGNORED.define(key, type, defaultValue, range, Importance.LOW, "Without effect: " + reason + ".");
     }
 
     static ConfigDef definitions() {
@@ -105,7 +104,7 @@ final class AcceptedConfigs {
     }
 
     /**
-     * More than a majority cannot be promised: records are acknowledged without the others. As in Kafka, a value above the
+     * More than a quorum cannot be promised, because records are acknowledged without the other replicas. As in Kafka, a value above the
      * replication factor means all replicas.
      */
     static Optional<Refusal> checkInSync(Map<String, String> configs, int replicationFactor) {

@@ -11,7 +11,7 @@ import java.util.Optional;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.TopicConfig;
 
-/** The topic settings for the size and the compression of record batches. They take the values that Kafka takes. */
+/** The topic settings for the size and the compression of record batches. They accept the same values as in Kafka. */
 final class BatchConfigs {
     private static final String PRODUCER = "producer";
     private static final String UNCOMPRESSED = "uncompressed";
@@ -98,8 +98,8 @@ final class BatchConfigs {
         return "compression." + codec + ".level";
     }
 
-    private static int number(Map<String, String> configs, String key, int otherwise) {
+    private static int number(Map<String, String> configs, String key, int defaultValue) {
         String set = configs.get(key);
-        return set == null ? otherwise : Integer.parseInt(set.trim());
+        return set == null ? defaultValue : Integer.parseInt(set.trim());
     }
 }

@@ -135,7 +135,7 @@ public record ClusterMembership(
             reassignments.remove(partition);
         }
 
-        /** A node that holds the partition again must not delete it; one that no longer does is not awaited. */
+        /** Called with the new replicas: these must not be deleted, and only these can still be blank. */
         void keepReplicas(PartitionId partition, List<Integer> nodeIds) {
             nodeIds.forEach(nodeId -> forget(departed, partition, nodeId));
             blank.getOrDefault(partition, Collections.emptySortedSet()).stream()
@@ -153,8 +153,8 @@ public record ClusterMembership(
             }
         }
 
-        /** The node's replicas of these partitions hold entries, and must not be found empty from now on. */
-        void begun(int nodeId, Set<PartitionId> partitions) {
+        /** The node's replicas of these partitions hold entries. From now on an empty one has lost data. */
+        void markWritten(int nodeId, Set<PartitionId> partitions) {
             partitions.forEach(partition -> forget(blank, partition, nodeId));
         }
 
@@ -184,7 +184,7 @@ public record ClusterMembership(
             lostMetadata.remove(nodeId);
         }
 
-        /** All nodes delete the replicas of a deleted topic because of its tombstone. */
+        /** Nothing needs tracking for a deleted topic: its tombstone makes all nodes delete their replicas. */
         void forgetTopic(UUID topicId) {
             reassignments.keySet().removeIf(partition -> partition.topicId().equals(topicId));
             departed.keySet().removeIf(partition -> partition.topicId().equals(topicId));

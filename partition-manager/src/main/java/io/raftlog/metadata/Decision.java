@@ -1,10 +1,10 @@
 package io.raftlog.metadata;
 
 /**
- * What a command leads to.
+ * The result of a command.
  *
  * <p>Immutable.
  *
- * @param next the metadata after it; the same object as before if nothing changed
+ * @param next the metadata after the command; the same object as before if nothing changed
  */
 record Decision(MetadataImage next, MetadataReply reply) {}

@@ -7,7 +7,7 @@ import java.util.List;
 
 /** Finds known names that are similar to a mistyped one. */
 public final class DidYouMean {
-    private static final int SUGGESTIONS = 3;
+    private static final int MAX_SUGGESTIONS = 3;
 
     private DidYouMean() {}
 
@@ -17,19 +17,19 @@ public final class DidYouMean {
         if (typed.length() > Names.MAX_LENGTH) {
             return List.of();
         }
-        int furthest = Math.max(1, typed.length() / 3);
+        int maxDistance = Math.max(1, typed.length() / 3);
         record Candidate(String name, int distance) {}
         return known.stream()
-                .filter(name -> Math.abs(name.length() - typed.length()) <= furthest)
+                .filter(name -> Math.abs(name.length() - typed.length()) <= maxDistance)
                 .map(name -> new Candidate(name, distance(typed, name)))
-                .filter(candidate -> candidate.distance() <= furthest)
+                .filter(candidate -> candidate.distance() <= maxDistance)
                 .sorted(Comparator.comparingInt(Candidate::distance).thenComparing(Candidate::name))
-                .limit(SUGGESTIONS)
+                .limit(MAX_SUGGESTIONS)
                 .map(Candidate::name)
                 .toList();
     }
 
-    /** Edits (insert, delete, replace, swap of neighbours) that turn one into the other; case does not count. */
+    /** The case-insensitive Damerau-Levenshtein distance (optimal string alignment). */
     static int distance(String from, String to) {
         int[] beforePrevious = new int[to.length() + 1];
         int[] previous = new int[to.length() + 1];

@@ -24,7 +24,7 @@ public record GroupConfigs(SortedMap<String, Map<String, String>> byGroup) {
         byGroup = Collections.unmodifiableSortedMap(new TreeMap<>(byGroup));
     }
 
-    /** What is set for a group, without defaults. */
+    /** The configs that are set for a group, without defaults. */
     public Map<String, String> of(String groupId) {
         return byGroup.getOrDefault(groupId, Map.of());
     }

@@ -10,8 +10,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface GroupLog {
     /**
-     * Starts a new epoch, which fences all earlier ones, and returns the log at its start. Fails if this node does not
-     * lead. The epoch may have started all the same; that does no harm.
+     * Starts a new epoch, which fences all earlier ones, and returns the log at its start. Fails if this node is not the leader. The epoch may have started despite a failure, which is harmless.
      */
     CompletableFuture<GroupLogImage> open();
 
@@ -23,6 +22,6 @@ public interface GroupLog {
      */
     CompletableFuture<Long> append(long epoch, long baseOffset, List<GroupRecord> records);
 
-    /** Completes once this node has confirmed with a majority that it leads; fails if it does not. */
+    /** Completes once a quorum has confirmed that this node is the leader, and fails otherwise. */
     CompletableFuture<Void> confirmLeadership();
 }

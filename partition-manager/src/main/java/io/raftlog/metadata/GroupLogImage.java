@@ -8,7 +8,7 @@ import java.util.List;
  *
  * <p>Immutable.
  *
- * @param epoch of the coordinator that opened it last; 0: none yet
+ * @param epoch the epoch of the latest coordinator; 0 if there was none
  * @param endOffset the offset of the next record
  * @param records in no particular order
  */

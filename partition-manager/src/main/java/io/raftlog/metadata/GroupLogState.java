@@ -7,11 +7,9 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 
 /**
- * The log of consumer groups, compacted by key. Only the coordinator that opened it last may append, and only at the
- * end that it expects. So late appends of an older coordinator, and appends after a lost one, are refused.
+ * The log of consumer groups, compacted by key. Only the coordinator that opened it last may append, and only at the expected end offset. This fences older coordinators, and refuses appends that follow a lost one.
  *
  * <p>Confined to the apply thread of the metadata group.
  */
@@ -65,18 +63,18 @@ final class GroupLogState {
 
     private void put(GroupLogImage.Kept kept) {
         // A put alone would keep the old key object, and with it the buffer of the whole entry that contained it.
-        records.remove(Objects.requireNonNull(kept.record().key()));
+        records.remove(kept.record().key());
         records.put(kept.record().key(), kept);
     }
 
-    /** Of the coordinator of groups and transactions. */
+    /** The epoch of the current group and transaction coordinator. */
     long epoch() {
         return epoch;
     }
 
-    Refusal stale(long asked) {
+    Refusal stale(long staleEpoch) {
         return Refusal.of(
                 ErrorCode.NOT_COORDINATOR,
-                "coordinator epoch " + asked + " of the consumer groups is over, " + epoch + " has started");
+                "coordinator epoch " + staleEpoch + " of the consumer groups is over, " + epoch + " has started");
     }
 }

@@ -31,7 +31,7 @@ public final class LatestMetadata {
         listeners.add(listener);
     }
 
-    /** Changes as commands are applied. */
+    /** A live view, which changes as commands are applied. */
     public Transactions transactions() {
         return transactions;
     }
@@ -63,9 +63,9 @@ public final class LatestMetadata {
         List<CompletableFuture<MetadataImage>> reached = new ArrayList<>();
         synchronized (waiting) {
             latest = image;
-            Map<Long, List<CompletableFuture<MetadataImage>>> upToHere = waiting.headMap(image.version() + 1);
-            upToHere.values().forEach(reached::addAll);
-            upToHere.clear();
+            Map<Long, List<CompletableFuture<MetadataImage>>> due = waiting.headMap(image.version() + 1);
+            due.values().forEach(reached::addAll);
+            due.clear();
         }
         reached.forEach(future -> future.complete(image));
         listeners.forEach(listener -> listener.accept(image));

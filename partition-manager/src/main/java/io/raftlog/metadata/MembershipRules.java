@@ -23,7 +23,7 @@ import java.util.Optional;
 final class MembershipRules {
     private final MetadataDraft draft;
     private final ReplicaMoves moves;
-    /** As the command found it. */
+    /** The membership before the command. */
     private final ClusterMembership membership;
 
     MembershipRules(MetadataDraft draft) {
@@ -64,27 +64,29 @@ final class MembershipRules {
     }
 
     private Optional<Refusal> check(PartitionId partition, List<Integer> target) {
-        List<Integer> now = draft.replicas().get(partition);
-        if (now == null) {
-            return unknown(partition);
+        List<Integer> current = draft.replicas().get(partition);
+        if (current == null) {
+            return Optional.of(unknownPartition(partition));
         }
-        Optional<Reassignment> underWay = membership.reassignment(partition);
-        if (underWay.isPresent() && !underWay.get().target().equals(target)) {
+        Optional<Reassignment> inProgress = membership.reassignment(partition);
+        if (inProgress.isPresent() && !inProgress.get().target().equals(target)) {
             return Optional.of(new Refusal(
                     ErrorCode.CHANGE_IN_PROGRESS,
-                    "replicas of " + name(partition) + " are being moved to "
-                            + underWay.get().target() + " already",
-                    "wait for that, or cancel it: raftlog partition cancel " + name(partition)));
+                    "replicas of " + draft.before().nameOf(partition) + " are being moved to "
+                            + inProgress.get().target() + " already",
+                    "wait for that, or cancel it: raftlog partition cancel "
+                            + draft.before().nameOf(partition)));
         }
-        if (target.size() != now.size() || new HashSet<>(target).size() != target.size()) {
+        if (target.size() != current.size() || new HashSet<>(target).size() != target.size()) {
             return Optional.of(new Refusal(
                     ErrorCode.INVALID_PLACEMENT,
-                    target + " are not " + now.size() + " different nodes for " + name(partition),
-                    "a move keeps the number of replicas; it is " + now.size()));
+                    target + " are not " + current.size() + " different nodes for "
+                            + draft.before().nameOf(partition),
+                    "a move keeps the number of replicas; it is " + current.size()));
         }
         for (int nodeId : target) {
-            if (!now.contains(nodeId) && !draft.activeNodes().contains(nodeId)) {
-                return Optional.of(draft.nodes().containsKey(nodeId) ? leaves(nodeId) : unknownNode(nodeId));
+            if (!current.contains(nodeId) && !draft.activeNodes().contains(nodeId)) {
+                return Optional.of(draft.nodes().containsKey(nodeId) ? draining(nodeId) : unknownNode(nodeId));
             }
         }
         return Optional.empty();
@@ -92,23 +94,23 @@ final class MembershipRules {
 
     private Decision cancelMove(PartitionId partition) {
         if (!draft.replicas().containsKey(partition)) {
-            return draft.refused(unknown(partition).orElseThrow());
+            return draft.refused(unknownPartition(partition));
         }
-        Reassignment underWay = membership.reassignment(partition).orElse(null);
-        if (underWay == null || underWay.phase() == Reassignment.Phase.REVERTING) {
+        Reassignment inProgress = membership.reassignment(partition).orElse(null);
+        if (inProgress == null || inProgress.phase() == Reassignment.Phase.REVERTING) {
             return draft.done();
         }
-        if (underWay.isRebuild()) {
+        if (inProgress.isRebuild()) {
             return refuse(
                     ErrorCode.CHANGE_IN_PROGRESS,
-                    "the replica of " + name(partition) + " on node " + underWay.incoming()
+                    "the replica of " + draft.before().nameOf(partition) + " on node " + inProgress.incoming()
                             + " is being rebuilt; until that is done there is one copy less",
                     "see how far it is: raftlog partition list");
         }
-        if (membership.state(underWay.outgoing()) != NodeState.ACTIVE) {
-            return draft.refused(leaves(underWay.outgoing()));
+        if (membership.state(inProgress.outgoing()) != NodeState.ACTIVE) {
+            return draft.refused(draining(inProgress.outgoing()));
         }
-        moves.callOff(underWay);
+        moves.cancel(inProgress);
         return moves.settled();
     }
 
@@ -118,7 +120,7 @@ final class MembershipRules {
         Reassignment step = membership.reassignment(partition).orElse(null);
         if (step != null && step.incoming() == nodeId) {
             if (step.phase() == Reassignment.Phase.REVERTING) {
-                return draft.done(); // It is being removed already.
+                return draft.done(); // The replica is already being removed.
             }
             if (step.phase() == Reassignment.Phase.ADDING) {
                 // The partial copy is lost as well. The replica may be a voter already, so it is removed before it is
@@ -130,7 +132,7 @@ final class MembershipRules {
         if (!draft.holds(partition, nodeId)) {
             return refuse(
                     ErrorCode.INVALID_PLACEMENT,
-                    "node " + nodeId + " holds no replica of " + name(partition),
+                    "node " + nodeId + " holds no replica of " + draft.before().nameOf(partition),
                     "see who does: raftlog partition list");
         }
         if (step != null) {
@@ -138,7 +140,7 @@ final class MembershipRules {
                     ? draft.done()
                     : refuse(
                             ErrorCode.CHANGE_IN_PROGRESS,
-                            name(partition) + " has another change of replicas in progress",
+                            draft.before().nameOf(partition) + " has another change of replicas in progress",
                             "wait for it to end: raftlog partition list");
         }
         moves.rebuild(partition, nodeId);
@@ -146,11 +148,11 @@ final class MembershipRules {
     }
 
     private Decision stepDone(Reassignment step) {
-        Optional<Reassignment> underWay = membership.reassignment(step.partition());
-        boolean calledOffTooLate = step.phase() == Reassignment.Phase.ADDING
-                && underWay.equals(Optional.of(step.in(Reassignment.Phase.REVERTING)));
-        if (!underWay.equals(Optional.of(step)) && !calledOffTooLate) {
-            return draft.done(); // It was reported before.
+        Optional<Reassignment> inProgress = membership.reassignment(step.partition());
+        boolean cancelledTooLate = step.phase() == Reassignment.Phase.ADDING
+                && inProgress.equals(Optional.of(step.in(Reassignment.Phase.REVERTING)));
+        if (!inProgress.equals(Optional.of(step)) && !cancelledTooLate) {
+            return draft.done(); // A duplicate report.
         }
         switch (step.phase()) {
             case QUEUED -> {
@@ -169,8 +171,8 @@ final class MembershipRules {
 
     private void added(Reassignment step) {
         if (!step.isRebuild()) {
-            List<Integer> now = draft.replicas().getOrDefault(step.partition(), List.of());
-            draft.setReplicas(step.partition(), RebalancePlan.exchanged(now, step.outgoing(), step.incoming()));
+            List<Integer> current = draft.replicas().getOrDefault(step.partition(), List.of());
+            draft.setReplicas(step.partition(), RebalancePlan.exchanged(current, step.outgoing(), step.incoming()));
             draft.change(it -> it.leave(step.partition(), step.outgoing()));
         }
         moves.towards(step.partition(), step.target());
@@ -202,14 +204,14 @@ final class MembershipRules {
         membership.reassignments().values().stream()
                 .filter(move -> !move.isRebuild() && move.outgoing() == nodeId)
                 .filter(move -> move.phase() == Reassignment.Phase.QUEUED)
-                .forEach(moves::callOff);
+                .forEach(moves::cancel);
         return moves.settled();
     }
 
     private Decision removeNode(RemoveNode command) {
         int nodeId = command.getNodeId();
         if (!draft.nodes().containsKey(nodeId)) {
-            // It is deleted, or never existed: there is nothing left to do.
+            // The node is already removed, or never existed.
             return draft.done();
         }
         if (draft.nodes().size() == 1) {
@@ -230,41 +232,40 @@ final class MembershipRules {
             return moves.settled();
         }
         draft.change(it -> it.setState(nodeId, state));
-        for (Reassignment underWay : membership.reassignments().values()) {
-            if (underWay.isRebuild() && underWay.incoming() == nodeId) {
-                // It will be rebuilt on another node.
-                moves.end(underWay.partition());
-            } else if (underWay.incoming() == nodeId && underWay.phase() != Reassignment.Phase.REVERTING) {
-                moves.callOff(underWay);
+        for (Reassignment inProgress : membership.reassignments().values()) {
+            if (inProgress.isRebuild() && inProgress.incoming() == nodeId) {
+                // The replica will be rebuilt on another node.
+                moves.end(inProgress.partition());
+            } else if (inProgress.incoming() == nodeId && inProgress.phase() != Reassignment.Phase.REVERTING) {
+                moves.cancel(inProgress);
             }
         }
-        List<PartitionId> stranded = moves.empty(nodeId);
-        if (!stranded.isEmpty()) {
+        List<PartitionId> unplaceable = moves.evacuate(nodeId);
+        if (!unplaceable.isEmpty()) {
             return refuse(
                     ErrorCode.INVALID_PLACEMENT,
-                    "there is no other node for " + stranded.size() + " of the replicas on node " + nodeId
-                            + ", the first of " + name(stranded.get(0)),
-                    "add a node first: raftlog local add, or start a server with join=true");
+                    "there is no other node for " + unplaceable.size() + " of the replicas on node " + nodeId
+                            + ", the first of " + draft.before().nameOf(unplaceable.get(0)),
+                    "add a node first: raftlog local add, or start a server with a new node.id");
         }
         return moves.settled();
     }
 
     /**
-     * Always a change, even one without effect. A replica whose snapshot has an older format knows no blank replicas, and
-     * all replicas must count the same number of changes.
+     * Raises the version even if it has no effect. That is part of the replicated behaviour and must not change.
      */
     private Decision replicasBegun(ReplicasOfNode replicas) {
-        draft.change(it -> it.begun(replicas.getNodeId(), PartitionIds.fromProto(replicas.getPartitionsList())));
+        draft.change(it -> it.markWritten(replicas.getNodeId(), PartitionIds.fromProto(replicas.getPartitionsList())));
         return draft.done();
     }
 
     private Decision replaceMetadataReplica(DirectoryOfNode directory) {
         RegisteredNode node = draft.nodes().get(directory.getNodeId());
         if (node == null || !node.directoryId().equals(ByteStrings.uuid(directory.getDirectoryId()))) {
-            // The node registers again with that directory and has to wait then.
+            // The node's registration with that directory will mark the replica as lost.
             return draft.done();
         }
-        new ReplacedNodeRules(draft).holdOff(node);
+        new RegistrationRules(draft).markMetadataLost(node);
         return moves.settled();
     }
 
@@ -278,11 +279,11 @@ final class MembershipRules {
         return moves.settled();
     }
 
-    private Optional<Refusal> unknown(PartitionId partition) {
-        return Optional.of(new Refusal(
+    private Refusal unknownPartition(PartitionId partition) {
+        return new Refusal(
                 ErrorCode.UNKNOWN_PARTITION,
-                "there is no partition " + name(partition),
-                "see the partitions: raftlog partition list"));
+                "there is no partition " + draft.before().nameOf(partition),
+                "see the partitions: raftlog partition list");
     }
 
     private static Refusal unknownNode(int nodeId) {
@@ -290,20 +291,11 @@ final class MembershipRules {
                 ErrorCode.UNKNOWN_NODE, "node " + nodeId + " is not registered", "see the nodes: raftlog node list");
     }
 
-    private static Refusal leaves(int nodeId) {
+    private static Refusal draining(int nodeId) {
         return new Refusal(
                 ErrorCode.INVALID_PLACEMENT,
                 "node " + nodeId + " is to be emptied",
                 "undo that first: raftlog node undrain " + nodeId);
-    }
-
-    /** The partition's name for users. */
-    private String name(PartitionId partition) {
-        return draft.topics().stream()
-                .filter(topic -> topic.id().equals(partition.topicId()))
-                .map(topic -> topic.name() + "/" + partition.partition())
-                .findFirst()
-                .orElseGet(partition::toString);
     }
 
     private Decision refuse(ErrorCode code, String message, String hint) {

@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
  * The next metadata while a command is decided, so that later rules see the effect of earlier ones. The image that it
  * starts from does not change.
  *
- * <p>Each method that changes something counts as one version, even if it has no effect: replicas that started from
- * snapshots of different formats must count alike.
+ * <p>Each mutating method raises the version by one, even if it has no effect. Versions are replicated state, so this counting must not change.
  *
  * <p>Confined to one decision.
  */
@@ -33,7 +32,7 @@ final class MetadataDraft {
     private final NavigableMap<Integer, RegisteredNode> nodes;
     private final SortedMap<String, RegisteredTopic> topics;
     private final Set<UUID> deletedTopics;
-    /** Of all topics; null until a rule asks for it, which most do not. */
+    /** The replicas of all topics, computed lazily because most commands do not need them. */
     private @Nullable Map<PartitionId, List<Integer>> replicas;
 
     private ClusterMembership membership;
@@ -54,7 +53,7 @@ final class MetadataDraft {
         version = before.version();
     }
 
-    /** The metadata that the command found. */
+    /** The metadata before the command. */
     MetadataImage before() {
         return before;
     }
@@ -83,15 +82,15 @@ final class MetadataDraft {
 
     /** By partition; topics in the order of their names. */
     Map<PartitionId, List<Integer>> replicas() {
-        Map<PartitionId, List<Integer>> known = replicas;
-        if (known == null) {
-            known = new LinkedHashMap<>();
+        Map<PartitionId, List<Integer>> all = replicas;
+        if (all == null) {
+            all = new LinkedHashMap<>();
             for (RegisteredTopic topic : topics.values()) {
-                known.putAll(topic.replicas());
+                all.putAll(topic.replicas());
             }
-            replicas = known;
+            replicas = all;
         }
-        return Collections.unmodifiableMap(known);
+        return Collections.unmodifiableMap(all);
     }
 
     boolean holds(PartitionId partition, int nodeId) {
@@ -178,12 +177,12 @@ final class MetadataDraft {
         version++;
     }
 
-    /** The command is carried out. */
+    /** Accepts the draft. */
     Decision done() {
         return replied(new MetadataReply.Done(version));
     }
 
-    /** The command is carried out, and has its own reply. */
+    /** Accepts the draft, with a specific reply. */
     Decision replied(MetadataReply reply) {
         MetadataImage next = version == before.version()
                 ? before
@@ -192,7 +191,7 @@ final class MetadataDraft {
         return new Decision(next, reply);
     }
 
-    /** Nothing of this draft takes effect. */
+    /** Discards the draft. */
     Decision refused(Refusal refusal) {
         return new Decision(before, new MetadataReply.Refused(refusal));
     }

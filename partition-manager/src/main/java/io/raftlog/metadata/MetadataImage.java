@@ -1,5 +1,6 @@
 package io.raftlog.metadata;
 
+import io.raftlog.model.PartitionId;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
@@ -64,7 +65,7 @@ public final class MetadataImage {
     }
 
     /**
-     * The cluster's level, at least 1: nodes write what every node of the cluster can read, see {@link
+     * The cluster level, at least 1. It selects the formats that nodes write, see {@link
      * io.raftlog.format.Format}.
      */
     public int level() {
@@ -96,6 +97,13 @@ public final class MetadataImage {
 
     public Optional<RegisteredTopic> topic(UUID id) {
         return Optional.ofNullable(topicsById.get(id));
+    }
+
+    /** The partition as {@code topic/number}, with the topic's id if its name is unknown. */
+    public String nameOf(PartitionId partition) {
+        return topic(partition.topicId())
+                .map(topic -> topic.name() + "/" + partition.partition())
+                .orElseGet(partition::toString);
     }
 
     /** Ids of deleted topics. Replicas may be deleted only for these. */

@@ -1,6 +1,6 @@
 package io.raftlog.metadata;
 
-/** Told when this node becomes and ceases to be the leader of the metadata group. The callbacks must not block. */
+/** Notified when this node becomes and ceases to be the leader of the metadata group. The callbacks must not block. */
 public interface MetadataLeadership {
     /** This node is the leader and has applied all entries of earlier terms. */
     void began(GroupLog groups);

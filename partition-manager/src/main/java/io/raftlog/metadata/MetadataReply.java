@@ -19,7 +19,7 @@ public sealed interface MetadataReply {
     /** @param offset the end offset of the group log */
     record GroupLogEnd(long offset) implements MetadataReply {}
 
-    /** One for each change of transactions, in their order. */
+    /** One reply for each transaction change, in the order of the changes. */
     record Transactions(List<TransactionReply> replies) implements MetadataReply {
         public Transactions {
             replies = List.copyOf(replies);

@@ -15,33 +15,33 @@ final class MetadataSeed {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataSeed.class);
 
     private final MetadataMembers members;
-    private boolean asking;
+    private boolean inFlight;
     private @Nullable MetadataSnapshot received;
 
     MetadataSeed(MetadataMembers members) {
         this.members = members;
     }
 
-    /** Returns the received state if it includes the entry. Otherwise requests it, unless a request is running. */
+    /** Returns the received state if it includes the entry. Otherwise requests it, unless a request is in flight. */
     synchronized Optional<MetadataSnapshot> ready(int leaderId, long atLeastIndex) {
         if (received != null && received.applied().index() >= atLeastIndex) {
             return Optional.of(received);
         }
-        if (!asking) {
-            asking = true;
+        if (!inFlight) {
+            inFlight = true;
             members.stateOf(leaderId).whenComplete((state, failure) -> {
                 if (failure == null) {
-                    answered(leaderId, state);
+                    onResponse(leaderId, state);
                 } else {
-                    failed(leaderId, failure);
+                    onFailure(leaderId, failure);
                 }
             });
         }
         return Optional.empty();
     }
 
-    private synchronized void answered(int leaderId, Optional<ByteBuffer> state) {
-        asking = false;
+    private synchronized void onResponse(int leaderId, Optional<ByteBuffer> state) {
+        inFlight = false;
         try {
             received = state.map(MetadataSnapshotCodec::decode).orElse(null);
         } catch (IllegalArgumentException e) {
@@ -49,8 +49,8 @@ final class MetadataSeed {
         }
     }
 
-    private synchronized void failed(int leaderId, Throwable failure) {
-        asking = false;
+    private synchronized void onFailure(int leaderId, Throwable failure) {
+        inFlight = false;
         LOG.info("cannot get the metadata from node {}: {}", leaderId, failure.toString());
     }
 }

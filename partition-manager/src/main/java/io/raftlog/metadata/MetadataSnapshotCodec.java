@@ -83,6 +83,9 @@ final class MetadataSnapshotCodec {
             throw new IllegalArgumentException("metadata of cluster level " + snapshot.getLevel()
                     + ", this version supports level " + Format.NEWEST_LEVEL + ": upgrade this node");
         }
+        if (snapshot.getLevel() < 1) {
+            throw new IllegalArgumentException("metadata without a cluster level");
+        }
         var nodes = new TreeMap<Integer, RegisteredNode>();
         snapshot.getNodesList().forEach(node -> nodes.put(node.getNodeId(), decode(node)));
         var topics = new TreeMap<String, RegisteredTopic>();
@@ -96,7 +99,7 @@ final class MetadataSnapshotCodec {
                 new EntryPosition(snapshot.getTerm(), snapshot.getIndex()),
                 new MetadataImage(
                         snapshot.getVersion(),
-                        Math.max(1, snapshot.getLevel()),
+                        snapshot.getLevel(),
                         nodes,
                         decode(snapshot.getMembership()),
                         topics,

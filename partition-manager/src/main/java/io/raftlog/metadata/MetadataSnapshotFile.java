@@ -40,9 +40,10 @@ public final class MetadataSnapshotFile {
         file.write(Format.METADATA_SNAPSHOT.at(snapshot.image().level()), MetadataSnapshotCodec.encode(snapshot));
     }
 
-    /** As {@link #write}, for a snapshot that was received from another member. This fact is recorded. */
+    /** Writes a snapshot that was received from another member, and marks it as a seed. */
     void writeSeed(MetadataSnapshot snapshot) throws IOException {
-        // First, so that the snapshot never exists without its marker. A marker only applies to a snapshot with the
+        // The marker is written first, so that the snapshot never exists without it. A marker only applies to a
+        // snapshot with the
         // same position.
         SeedMarker.write(disk, directory, snapshot.applied());
         write(snapshot);

@@ -24,7 +24,7 @@ import java.util.UUID;
  * <p>Confined to the apply thread of the metadata group.
  */
 public final class MetadataState {
-    /** Most producer ids that one command can allocate. */
+    /** The maximum number of producer ids that one command can allocate. */
     static final int MAX_PRODUCER_ID_BLOCK = 1_000_000;
 
     private final GroupLogState groupLog;
@@ -57,7 +57,7 @@ public final class MetadataState {
         groupLog = new GroupLogState(groups);
     }
 
-    /** The same object until something changes. */
+    /** The current image. It is the same object until the metadata changes. */
     public MetadataImage image() {
         return image;
     }
@@ -67,7 +67,7 @@ public final class MetadataState {
         return groupLog.image();
     }
 
-    /** Not part of the image, because they change all the time. */
+    /** The transactions. Not part of the image, because they change too often. */
     Transactions transactions() {
         return transactions;
     }

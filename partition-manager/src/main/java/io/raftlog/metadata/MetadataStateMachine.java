@@ -64,7 +64,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
         return restore(images, file, members, MetadataLeadership.NONE);
     }
 
-    /** @param leadership told when this replica becomes and ceases to be the leader */
+    /** @param leadership notified when this replica becomes and ceases to be the leader */
     public static MetadataStateMachine restore(
             LatestMetadata images, MetadataSnapshotFile file, MetadataMembers members, MetadataLeadership leadership)
             throws IOException {
@@ -76,8 +76,8 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
 
     @Override
     public Optional<ReplicaFiles> files() {
-        MetadataSnapshotFile kept = file;
-        return kept == null ? Optional.empty() : Optional.of(kept::directory);
+        MetadataSnapshotFile snapshotFile = file;
+        return snapshotFile == null ? Optional.empty() : Optional.of(snapshotFile::directory);
     }
 
     @Override
@@ -85,7 +85,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
         this.group = group;
         groupLog = new ReplicatedGroupLog(group, this::groupLogImage);
         if (restored.isPresent()) {
-            // In this order: who sees a transaction sees the cluster level that allows it.
+            // The image comes first, so that a reader of a transaction also sees the cluster level that allows it.
             images.publish(state.image());
             images.publish(state.transactions());
         }
@@ -109,12 +109,12 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
         if (changed) {
             images.publish(state.image());
         }
-        // A deleted topic leaves its transactions, and their producers may wait for that.
+        // Deleting a topic also changes transactions, and their producers may be waiting for that.
         if (changed || reply instanceof MetadataReply.Transactions) {
             images.publish(state.transactions());
             RaftGroupHandle members = group;
             if (members != null) {
-                members.announceCommit(position.index()); // Other nodes wait until their copies show it.
+                members.announceCommit(position.index()); // Requests on other nodes wait for this change.
             }
         }
         return MetadataCodec.encodeReply(reply);
@@ -183,8 +183,10 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
 
     @Override
     public Optional<Checkpoint> checkpoint() {
-        MetadataSnapshotFile kept = file;
-        return kept == null ? Optional.empty() : snapshot().map(taken -> new Taken(taken, kept));
+        MetadataSnapshotFile snapshotFile = file;
+        return snapshotFile == null
+                ? Optional.empty()
+                : snapshot().map(snapshot -> new SnapshotCheckpoint(snapshot, snapshotFile));
     }
 
     @Override
@@ -206,7 +208,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
         return state.groupLog();
     }
 
-    private record Taken(MetadataSnapshot snapshot, MetadataSnapshotFile file) implements Checkpoint {
+    private record SnapshotCheckpoint(MetadataSnapshot snapshot, MetadataSnapshotFile file) implements Checkpoint {
         @Override
         public EntryPosition applied() {
             return snapshot.applied();

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.function.ToIntFunction;
 
 /**
- * Plans moves after which the nodes hold and lead about equally many replicas. After these moves, a new plan is empty.
+ * Plans the moves that balance replicas and preferred leaders across the nodes. After these moves, a new plan is empty.
  *
  * <p>Deterministic. Confined to one decision.
  */
@@ -27,9 +27,8 @@ final class RebalancePlan {
     private final Map<Integer, Integer> leaderships = new HashMap<>();
 
     /**
-     * @param nodes those that may get replicas
-     * @param placed by partition, in the order in which they are considered: its nodes after the reassignments in
-     *     progress
+     * @param nodes the nodes that may get replicas
+     * @param placed the nodes of each partition after the reassignments in progress; the order breaks ties
      */
     RebalancePlan(NavigableSet<Integer> nodes, Map<PartitionId, List<Integer>> placed) {
         this.nodes = nodes;
@@ -39,40 +38,40 @@ final class RebalancePlan {
 
     /** The nodes of a partition after it has left a node; empty if no other node can take it. */
     Optional<List<Integer>> without(PartitionId partition, int leaving) {
-        List<Integer> now = placed(partition);
-        boolean leads = now.get(0) == leaving;
+        List<Integer> current = placed(partition);
+        boolean leads = current.get(0) == leaving;
         return nodes.stream()
-                .filter(nodeId -> nodeId != leaving && !now.contains(nodeId))
+                .filter(nodeId -> nodeId != leaving && !current.contains(nodeId))
                 .min(Comparator.comparingInt(this::replicasOn)
                         .thenComparingInt(nodeId -> leads ? leadershipsOf(nodeId) : 0)
                         .thenComparingInt(nodeId -> nodeId))
-                .map(incoming -> place(partition, exchanged(now, leaving, incoming)));
+                .map(incoming -> place(partition, exchanged(current, leaving, incoming)));
     }
 
-    /** The moves that balance replicas and leaders, without changing these partitions. */
+    /** The moves that balance replicas and leaders, leaving the {@code fixed} partitions unchanged. */
     List<Move> evenOut(Collection<PartitionId> fixed) {
         Map<PartitionId, List<Integer>> before = new LinkedHashMap<>(placed);
-        List<PartitionId> free =
+        List<PartitionId> movable =
                 placed.keySet().stream().filter(id -> !fixed.contains(id)).toList();
         boolean uneven = true;
         while (uneven) {
-            uneven = evenOutReplicas(free) || evenOutLeaderships(free);
+            uneven = evenOutReplicas(movable) || evenOutLeaderships(movable);
         }
-        return free.stream()
+        return movable.stream()
                 .filter(partition -> !placed(partition).equals(before.get(partition)))
                 .map(partition -> Commands.move(partition, placed(partition)))
                 .toList();
     }
 
     /** Moves one replica from the node with the most to the node with the fewest, where possible. */
-    private boolean evenOutReplicas(List<PartitionId> free) {
+    private boolean evenOutReplicas(List<PartitionId> movable) {
         for (int from : by(this::replicasOn, true)) {
             for (int to : by(this::replicasOn, false)) {
                 if (replicasOn(from) - replicasOn(to) < 2) {
                     break;
                 }
                 boolean preferLed = leadershipsOf(from) > leadershipsOf(to);
-                Optional<PartitionId> chosen = free.stream()
+                Optional<PartitionId> chosen = movable.stream()
                         .filter(id -> placed(id).contains(from) && !placed(id).contains(to))
                         .min(Comparator.comparing(id -> (placed(id).get(0) == from) != preferLed));
                 if (chosen.isPresent()) {
@@ -85,16 +84,16 @@ final class RebalancePlan {
     }
 
     /** Makes another replica of one partition the preferred leader, if its node leads at least two fewer. */
-    private boolean evenOutLeaderships(List<PartitionId> free) {
-        for (PartitionId partition : free) {
-            List<Integer> now = placed(partition);
-            int leader = now.get(0);
-            Optional<Integer> better = now.stream()
+    private boolean evenOutLeaderships(List<PartitionId> movable) {
+        for (PartitionId partition : movable) {
+            List<Integer> current = placed(partition);
+            int leader = current.get(0);
+            Optional<Integer> better = current.stream()
                     .filter(nodes::contains)
                     .filter(nodeId -> leadershipsOf(leader) - leadershipsOf(nodeId) >= 2)
                     .min(Comparator.comparingInt(this::leadershipsOf).thenComparingInt(nodeId -> nodeId));
             if (better.isPresent()) {
-                List<Integer> reordered = new ArrayList<>(now);
+                List<Integer> reordered = new ArrayList<>(current);
                 reordered.remove(better.get());
                 reordered.add(0, better.get());
                 place(partition, reordered);

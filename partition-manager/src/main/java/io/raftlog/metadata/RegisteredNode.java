@@ -12,7 +12,7 @@ import java.util.UUID;
  * @param clientAddress where clients reach it
  * @param raftAddress where the other nodes reach it
  * @param maxReplicas how many replicas it can hold, as reported at its last start; 0 if unknown
- * @param replicaLimit which limit of its process allows no more, and how to raise it; empty if unknown
+ * @param replicaLimit the process limit that determines {@code maxReplicas}, and how to raise it; empty if unknown
  */
 public record RegisteredNode(
         int nodeId,
@@ -24,7 +24,7 @@ public record RegisteredNode(
     private static final int ASSUMED_MAX_REPLICAS = 1_000;
 
     /** How many replicas may be placed on it. */
-    int mostReplicas() {
+    int capacity() {
         return maxReplicas == 0 ? ASSUMED_MAX_REPLICAS : maxReplicas;
     }
 }

@@ -45,12 +45,12 @@ public record RegisteredTopic(
         return nodes;
     }
 
-    /** What holds for the topic, defaults included; {@code nodeDefaults} are those of a node's own configuration. */
+    /** The topic's configs including defaults. {@code nodeDefaults} override the built-in ones. */
     public SortedMap<String, String> effectiveConfigs(Map<String, String> nodeDefaults) {
         return TopicConfigs.effective(configs, replicationFactor, nodeDefaults);
     }
 
-    /** Largest batch that the topic takes, in bytes. */
+    /** The largest batch that the topic accepts, in bytes. */
     public int maxMessageBytes() {
         return Math.min(BatchConfigs.maxMessageBytes(configs), RecordBatch.MAX_BYTES);
     }

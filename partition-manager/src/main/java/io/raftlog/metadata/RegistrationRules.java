@@ -1,11 +1,13 @@
 package io.raftlog.metadata;
 
 import io.raftlog.metadata.v1.RegisterNode;
+import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import java.util.List;
 
 /**
- * Decides about registrations of nodes.
+ * Decides the registration of a node: a new one, a restarted one, one with a new data directory, or a removed one.
  *
  * <p>Confined to one decision.
  */
@@ -16,58 +18,121 @@ final class RegistrationRules {
     static final int MAX_NODES = 5;
 
     private final MetadataDraft draft;
+    private final ReplicaMoves moves;
 
     RegistrationRules(MetadataDraft draft) {
         this.draft = draft;
+        this.moves = new ReplicaMoves(draft);
     }
 
     Decision register(RegisterNode command) {
-        RegisteredNode asked = MetadataCodec.fromProto(command);
-        RegisteredNode known = draft.nodes().get(asked.nodeId());
+        RegisteredNode node = MetadataCodec.fromProto(command);
+        RegisteredNode registered = draft.nodes().get(node.nodeId());
         int level = draft.before().level();
-        if (Math.max(1, command.getNewestLevel()) < level) {
+        if (command.getNewestLevel() < level) {
             return refuse(
                     ErrorCode.VERSION_TOO_OLD,
-                    "the cluster is at level " + level + ", and node " + asked.nodeId()
+                    "the cluster is at level " + level + ", and node " + node.nodeId()
                             + " runs a version that does not know it",
                     "install the version that the other nodes run, see raftlog cluster upgrade");
         }
-        if (known != null && !known.raftAddress().equals(asked.raftAddress())) {
+        if (registered != null && !registered.raftAddress().equals(node.raftAddress())) {
             return refuse(
                     ErrorCode.CONFIG_BROKEN,
-                    "node " + asked.nodeId() + " registered with Raft address " + known.raftAddress() + ", not "
-                            + asked.raftAddress() + ": its Raft groups use the first one",
-                    "set its address in cluster.nodes back to " + known.raftAddress());
+                    "node " + node.nodeId() + " registered with Raft address " + registered.raftAddress() + ", not "
+                            + node.raftAddress() + ": its Raft groups use the first one",
+                    "set its address in cluster.nodes back to " + registered.raftAddress());
         }
         for (RegisteredNode other : draft.nodes().values()) {
-            if (other.nodeId() != asked.nodeId() && other.raftAddress().equals(asked.raftAddress())) {
+            if (other.nodeId() != node.nodeId() && other.raftAddress().equals(node.raftAddress())) {
                 return refuse(
                         ErrorCode.CONFIG_BROKEN,
-                        "Raft address " + asked.raftAddress() + " is that of node " + other.nodeId() + " already",
-                        "give node " + asked.nodeId() + " an address of its own");
+                        "Raft address " + node.raftAddress() + " is that of node " + other.nodeId() + " already",
+                        "give node " + node.nodeId() + " an address of its own");
             }
         }
-        if (known != null && !known.directoryId().equals(asked.directoryId())) {
-            return new ReplacedNodeRules(draft).directoryReplaced(asked);
+        if (registered != null && !registered.directoryId().equals(node.directoryId())) {
+            return directoryReplaced(node);
         }
-        if (draft.membership().lostMetadata().containsKey(asked.nodeId())) {
-            return new ReplacedNodeRules(draft).heldOff(asked);
+        if (draft.membership().lostMetadata().containsKey(node.nodeId())) {
+            markMetadataLost(node);
+            return retryLater(node.nodeId());
         }
-        if (draft.membership().removed().containsKey(asked.nodeId())) {
-            return new ReplacedNodeRules(draft).comesBack(asked);
+        if (draft.membership().removed().containsKey(node.nodeId())) {
+            return rejoin(node);
         }
-        if (known == null && draft.nodes().size() >= MAX_NODES) {
+        if (registered == null && draft.nodes().size() >= MAX_NODES) {
             return refuse(
                     ErrorCode.LIMIT_EXCEEDED,
                     "the cluster has " + draft.nodes().size() + " nodes; it can have " + MAX_NODES,
                     "remove one that is not needed: raftlog node remove N");
         }
-        if (asked.equals(known)) {
+        if (node.equals(registered)) {
             return draft.done();
         }
-        draft.register(asked);
-        // Replicas that had no other node so far can move to the new one.
-        return new ReplicaMoves(draft).settled();
+        draft.register(node);
+        // Replicas that could not leave a draining node may now move to the new one.
+        return moves.settled();
+    }
+
+    /**
+     * The node has lost the data directory with its replicas. It is admitted once no Raft group relies on the old directory. Until then it must retry.
+     */
+    private Decision directoryReplaced(RegisteredNode node) {
+        int nodeId = node.nodeId();
+        markMetadataLost(node);
+        boolean replaceable = true;
+        for (Reassignment reassignment : draft.membership().reassignments().values()) {
+            boolean isIncoming = reassignment.incoming() == nodeId;
+            if (reassignment.isRebuild() && isIncoming) {
+                moves.reassign(reassignment.in(Reassignment.Phase.REMOVING));
+            } else if (isIncoming || draft.holds(reassignment.partition(), nodeId)) {
+                replaceable &= reassignment.phase() == Reassignment.Phase.QUEUED;
+                if (reassignment.phase() == Reassignment.Phase.QUEUED
+                        || (isIncoming && reassignment.phase() == Reassignment.Phase.ADDING)) {
+                    moves.cancel(reassignment);
+                }
+            }
+        }
+        if (replaceable) {
+            draft.replaceDirectory(node);
+            for (PartitionId partition : List.copyOf(draft.replicas().keySet())) {
+                if (draft.holds(partition, nodeId)
+                        && draft.membership().reassignment(partition).isEmpty()) {
+                    moves.rebuild(partition, nodeId);
+                }
+            }
+        }
+        return retryLater(nodeId);
+    }
+
+    /** A removed node registers again under its old id. */
+    private Decision rejoin(RegisteredNode node) {
+        if (node.directoryId().equals(draft.membership().removed().get(node.nodeId()))) {
+            return refuse(
+                    ErrorCode.WRONG_DATA_DIRECTORY,
+                    "node " + node.nodeId() + " was removed from the cluster; what is in its data directory is void",
+                    "to have it join again, give it an empty data.dir");
+        }
+        draft.replaceDirectory(node);
+        markMetadataLost(node);
+        return retryLater(node.nodeId());
+    }
+
+    /** The node must leave the metadata group before it can be added again. */
+    void markMetadataLost(RegisteredNode node) {
+        if (!node.directoryId().equals(draft.membership().lostMetadata().get(node.nodeId()))) {
+            draft.change(it -> it.loseMetadata(node.nodeId(), node.directoryId()));
+        }
+    }
+
+    private Decision retryLater(int nodeId) {
+        moves.settle();
+        return draft.replied(new MetadataReply.Refused(new Refusal(
+                ErrorCode.NOT_READY,
+                "node " + nodeId + " came back with another data directory; the cluster first makes sure that no Raft"
+                        + " group relies on the old one",
+                "wait; see how far it is: raftlog node list")));
     }
 
     private Decision refuse(ErrorCode code, String message, String hint) {

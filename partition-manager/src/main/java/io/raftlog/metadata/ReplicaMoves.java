@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one decision.
  */
 final class ReplicaMoves {
-    /** Reassignments that copy records from or to one node at the same time. */
-    static final int MOST_COPYING_PER_NODE = 2;
-    /** The same for the whole cluster. */
-    static final int MOST_COPYING = 4;
+    /** The maximum number of reassignments that copy records from or to one node concurrently. */
+    static final int MAX_COPIES_PER_NODE = 2;
+    /** The same limit for the whole cluster. */
+    static final int MAX_COPIES = 4;
 
     private final MetadataDraft draft;
 
@@ -39,18 +39,18 @@ final class ReplicaMoves {
      * Target nodes that can no longer receive replicas are skipped: those replicas stay where they are.
      */
     void towards(PartitionId partition, List<Integer> target) {
-        List<Integer> now = draft.replicas().getOrDefault(partition, List.of());
+        List<Integer> current = draft.replicas().getOrDefault(partition, List.of());
         Set<Integer> active = draft.activeNodes();
         Optional<Integer> outgoing =
-                now.stream().filter(nodeId -> !target.contains(nodeId)).findFirst();
+                current.stream().filter(nodeId -> !target.contains(nodeId)).findFirst();
         Optional<Integer> incoming = target.stream()
-                .filter(nodeId -> !now.contains(nodeId) && active.contains(nodeId))
+                .filter(nodeId -> !current.contains(nodeId) && active.contains(nodeId))
                 .findFirst();
         if (incoming.isPresent() && outgoing.isPresent()) {
             reassign(new Reassignment(partition, target, incoming.get(), outgoing.get(), Reassignment.Phase.QUEUED));
             return;
         }
-        if (outgoing.isEmpty() && !now.equals(target)) {
+        if (outgoing.isEmpty() && !current.equals(target)) {
             draft.setReplicas(partition, target);
         }
         if (draft.membership().reassignment(partition).isPresent()) {
@@ -59,7 +59,7 @@ final class ReplicaMoves {
     }
 
     /** Cancels a move. If it has started it is reverted step by step; otherwise it is dropped. */
-    void callOff(Reassignment move) {
+    void cancel(Reassignment move) {
         if (move.phase() == Reassignment.Phase.QUEUED) {
             end(move.partition());
         } else {
@@ -73,7 +73,7 @@ final class ReplicaMoves {
         reassign(new Reassignment(partition, target, nodeId, nodeId, Reassignment.Phase.REMOVING));
     }
 
-    /** A reassignment starts or reaches another phase. */
+    /** Starts a reassignment, or sets its phase. */
     void reassign(Reassignment changed) {
         draft.change(it -> it.reassign(changed));
     }
@@ -83,34 +83,34 @@ final class ReplicaMoves {
     }
 
     /** Moves every replica off a node where possible. Returns the partitions for which there is no other node. */
-    List<PartitionId> empty(int nodeId) {
-        List<PartitionId> stranded = new ArrayList<>();
+    List<PartitionId> evacuate(int nodeId) {
+        List<PartitionId> unplaceable = new ArrayList<>();
         RebalancePlan plan = plan();
         for (PartitionId partition : List.copyOf(draft.replicas().keySet())) {
             if (draft.holds(partition, nodeId)
                     && draft.membership().reassignment(partition).isEmpty()) {
                 plan.without(partition, nodeId)
-                        .ifPresentOrElse(target -> towards(partition, target), () -> stranded.add(partition));
+                        .ifPresentOrElse(target -> towards(partition, target), () -> unplaceable.add(partition));
             }
         }
-        return stranded;
+        return unplaceable;
     }
 
-    /** The command is carried out, with its consequences: queued moves start, and emptied nodes are removed. */
+    /** Completes the command with its consequences: queued moves start, and leaving nodes without replicas are removed. */
     Decision settled() {
         settle();
         return draft.done();
     }
 
     void settle() {
-        Collection<RegisteredNode> found = draft.before().nodes().values();
-        for (RegisteredNode node : found) {
+        Collection<RegisteredNode> nodes = draft.before().nodes().values();
+        for (RegisteredNode node : nodes) {
             if (draft.membership().state(node.nodeId()) != NodeState.ACTIVE) {
-                empty(node.nodeId());
+                evacuate(node.nodeId());
             }
         }
-        begin();
-        for (RegisteredNode node : found) {
+        startQueued();
+        for (RegisteredNode node : nodes) {
             if (draft.membership().state(node.nodeId()) == NodeState.LEAVING && isEmpty(node.nodeId())) {
                 draft.remove(node.nodeId(), node.directoryId());
             }
@@ -122,19 +122,19 @@ final class ReplicaMoves {
                 && draft.membership().reassignments().values().stream().noneMatch(it -> it.involves(nodeId));
     }
 
-    private void begin() {
+    private void startQueued() {
         for (Reassignment queued :
                 List.copyOf(draft.membership().reassignments().values())) {
-            if (queued.phase() == Reassignment.Phase.QUEUED && mayBegin(queued)) {
+            if (queued.phase() == Reassignment.Phase.QUEUED && canStart(queued)) {
                 reassign(queued.in(Reassignment.Phase.ADDING));
             }
         }
     }
 
-    private boolean mayBegin(Reassignment queued) {
-        return copying(null) < MOST_COPYING
-                && copying(queued.incoming()) < MOST_COPYING_PER_NODE
-                && copying(queued.outgoing()) < MOST_COPYING_PER_NODE;
+    private boolean canStart(Reassignment queued) {
+        return copying(null) < MAX_COPIES
+                && copying(queued.incoming()) < MAX_COPIES_PER_NODE
+                && copying(queued.outgoing()) < MAX_COPIES_PER_NODE;
     }
 
     private long copying(@Nullable Integer nodeId) {

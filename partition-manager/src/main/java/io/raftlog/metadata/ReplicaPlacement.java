@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  */
 final class ReplicaPlacement {
     private static final class Load {
-        private final int mostReplicas;
+        private final int maxReplicas;
         private final String limit;
         private int replicas;
         private int leaderships;
@@ -31,12 +31,12 @@ final class ReplicaPlacement {
         private int ledAt;
 
         Load(RegisteredNode node) {
-            this.mostReplicas = node.mostReplicas();
+            this.maxReplicas = node.capacity();
             this.limit = node.replicaLimit();
         }
 
         boolean isFull() {
-            return replicas >= mostReplicas;
+            return replicas >= maxReplicas;
         }
     }
 
@@ -53,7 +53,7 @@ final class ReplicaPlacement {
      * Places one partition after the other, each with regard to those before it. At least {@code replicationFactor}
      * nodes must exist.
      *
-     * @param assignments the nodes that the creator has chosen for each partition; empty if it has not
+     * @param assignments the nodes that the client has chosen for each partition; empty to choose them here
      */
     List<PartitionAssignment> place(int partitions, int replicationFactor, List<List<Integer>> assignments) {
         List<PartitionAssignment> placed = new ArrayList<>();
@@ -71,7 +71,7 @@ final class ReplicaPlacement {
     /** Why one of the chosen nodes cannot hold what was placed on it; empty if all can. */
     Optional<Refusal> refusal() {
         return chosen.stream()
-                .filter(nodeId -> load(nodeId).replicas > load(nodeId).mostReplicas)
+                .filter(nodeId -> load(nodeId).replicas > load(nodeId).maxReplicas)
                 .findFirst()
                 .map(nodeId -> refusal(nodeId, load(nodeId)));
     }
@@ -79,7 +79,7 @@ final class ReplicaPlacement {
     private static Refusal refusal(int nodeId, Load load) {
         return new Refusal(
                 ErrorCode.LIMIT_EXCEEDED,
-                "node " + nodeId + " would hold " + load.replicas + " replicas, more than " + load.mostReplicas
+                "node " + nodeId + " would hold " + load.replicas + " replicas, more than " + load.maxReplicas
                         + ": its process may have no more than "
                         + (load.limit.isEmpty() ? "its open files, threads or memory allow" : load.limit),
                 "raise that limit and start the node again, or ask for fewer partitions");
@@ -97,7 +97,7 @@ final class ReplicaPlacement {
                         .thenComparingInt(node -> node.getValue().chosenAt));
     }
 
-    /** An even number of assigned nodes is one more or one less than the replication factor. */
+    /** Pads or truncates an even number of assigned nodes to the odd replication factor. */
     private PartitionAssignment complete(List<Integer> assigned, int replicationFactor) {
         return new PartitionAssignment(Stream.concat(assigned.stream(), byLoad().map(Map.Entry::getKey))
                 .distinct()

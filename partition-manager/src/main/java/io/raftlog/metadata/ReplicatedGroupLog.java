@@ -45,8 +45,8 @@ record ReplicatedGroupLog(RaftGroupHandle group, Supplier<GroupLogImage> image) 
                 .thenApply(MetadataCodec::decodeReply));
     }
 
-    static CompletableFuture<Long> endOffset(CompletableFuture<MetadataReply> answer) {
-        return answer.thenApply(reply -> {
+    static CompletableFuture<Long> endOffset(CompletableFuture<MetadataReply> result) {
+        return result.thenApply(reply -> {
             if (reply instanceof MetadataReply.GroupLogEnd end) {
                 return end.offset();
             }

@@ -16,8 +16,7 @@ import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
- * The settings that a topic may have, under Kafka's names: those that this version acts on, and {@link AcceptedConfigs those}
- * that change nothing. They are defined here and not taken from Kafka's jar, because all replicas of the metadata must decide
+ * The settings that a topic may have, under Kafka's names: the effective ones and the {@linkplain AcceptedConfigs ignored ones}. They are defined here and not taken from Kafka's jar, because all replicas of the metadata must decide
  * alike whichever jar they have.
  */
 public final class TopicConfigs {
@@ -164,14 +163,14 @@ public final class TopicConfigs {
     }
 
     private static Optional<Refusal> checkLags(Map<String, Object> values) {
-        long least = Long.parseLong(String.valueOf(values.get(TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG)));
-        long most = Long.parseLong(String.valueOf(values.get(TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG)));
-        return least <= most
+        long min = Long.parseLong(String.valueOf(values.get(TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG)));
+        long max = Long.parseLong(String.valueOf(values.get(TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG)));
+        return min <= max
                 ? Optional.empty()
                 : Optional.of(Refusal.of(
                         ErrorCode.INVALID_CONFIG,
-                        TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG + " " + least + " is more than "
-                                + TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG + " " + most));
+                        TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG + " " + min + " is more than "
+                                + TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG + " " + max));
     }
 
     static Optional<Refusal> checkKey(String key) {
@@ -201,9 +200,9 @@ public final class TopicConfigs {
                 number(configs, TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG, HOUR_MS));
     }
 
-    private static long number(Map<String, String> configs, String key, long otherwise) {
+    private static long number(Map<String, String> configs, String key, long defaultValue) {
         String set = configs.get(key);
-        return set == null ? otherwise : Long.parseLong(set.trim());
+        return set == null ? defaultValue : Long.parseLong(set.trim());
     }
 
     static boolean hasRetention(Map<String, String> configs) {
@@ -225,8 +224,7 @@ public final class TopicConfigs {
     }
 
     /**
-     * What holds for a topic: what was set, and the defaults of the rest, a node's own before ours. Without the settings that
-     * have no effect.
+     * The effective settings of a topic: its own, then the node's defaults, then the built-in ones. Ignored settings are left out.
      */
     public static SortedMap<String, String> effective(
             Map<String, String> set, int replicationFactor, Map<String, String> nodeDefaults) {

@@ -31,7 +31,7 @@ final class TopicDecisions {
             return draft.refused(TopicRules.unknownTopicId(topicId));
         }
         if (draft.topic(topicId).isPresent()) {
-            return draft.done(); // A repetition of the same request, after its answer was lost.
+            return draft.done(); // A retry after a lost reply.
         }
         if (!PartitionId.toTopicId(topicId).equals(topicId)) {
             return draft.refused(Refusal.of(ErrorCode.INVALID_REQUEST, topicId + " cannot be a topic's id"));
@@ -46,9 +46,9 @@ final class TopicDecisions {
         ReplicaPlacement placement = placement();
         List<PartitionAssignment> placed = placement.place(
                 command.getPartitions(), command.getReplicationFactor(), nodeIds(command.getAssignmentsList()));
-        Optional<Refusal> full = placement.refusal();
-        if (full.isPresent()) {
-            return draft.refused(full.get());
+        Optional<Refusal> overCapacity = placement.refusal();
+        if (overCapacity.isPresent()) {
+            return draft.refused(overCapacity.get());
         }
         draft.create(new RegisteredTopic(
                 topicId,
@@ -81,9 +81,9 @@ final class TopicDecisions {
                 partitions - topic.partitions().size(),
                 topic.replicationFactor(),
                 nodeIds(command.getAssignmentsList()));
-        Optional<Refusal> full = added.isEmpty() ? Optional.empty() : placement.refusal();
-        if (full.isPresent()) {
-            return draft.refused(full.get());
+        Optional<Refusal> overCapacity = added.isEmpty() ? Optional.empty() : placement.refusal();
+        if (overCapacity.isPresent()) {
+            return draft.refused(overCapacity.get());
         }
         if (!configs.equals(topic.configs())) {
             draft.configure(topic, configs);
@@ -124,26 +124,27 @@ final class TopicDecisions {
     }
 
     private Optional<Refusal> checkMorePartitions(RegisteredTopic topic, int partitions, AlterTopic command) {
-        int now = topic.partitions().size();
-        if (partitions < now) {
+        int current = topic.partitions().size();
+        if (partitions < current) {
             return Optional.of(new Refusal(
                     ErrorCode.INVALID_PARTITION_COUNT,
-                    "topic \"" + topic.name() + "\" has " + now + " partitions; it cannot have fewer, " + partitions,
+                    "topic \"" + topic.name() + "\" has " + current + " partitions; it cannot have fewer, "
+                            + partitions,
                     "create another topic and copy the records"));
         }
-        if (partitions > now && !command.getAcceptKeyOrderBreak()) {
+        if (partitions > current && !command.getAcceptKeyOrderBreak()) {
             return Optional.of(new Refusal(
                     ErrorCode.KEY_ORDER_WOULD_BREAK,
-                    "with " + partitions + " partitions instead of " + now + " most keys of \"" + topic.name()
+                    "with " + partitions + " partitions instead of " + current + " most keys of \"" + topic.name()
                             + "\" go to another partition: records of one key, written before and after, are no"
                             + " longer read in order",
                     "if no application depends on it: raftlog topic alter " + topic.name() + " --partitions "
                             + partitions + " --accept-key-order-break"));
         }
-        return partitions == now
+        return partitions == current
                 ? Optional.empty()
                 : checkNewPartitions(
-                        partitions - now, topic.replicationFactor(), nodeIds(command.getAssignmentsList()));
+                        partitions - current, topic.replicationFactor(), nodeIds(command.getAssignmentsList()));
     }
 
     private static List<List<Integer>> nodeIds(List<AssignedNodes> assignments) {

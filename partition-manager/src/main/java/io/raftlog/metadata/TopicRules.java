@@ -12,11 +12,11 @@ import java.util.UUID;
 
 /** Rules for names and sizes of topics. */
 public final class TopicRules {
-    /** Partitions that one command may add, as in Kafka. How many a topic may have depends only on its nodes. */
+    /** Partitions that one command may add, as in Kafka. The total is limited only by the capacity of the nodes. */
     public static final int MAX_NEW_PARTITIONS = 10_000;
 
     private static final Set<Integer> REPLICATION_FACTORS = Set.of(1, 3, 5);
-    /** Kafka's internal topics. Tools would take a topic of such a name for the state of groups or transactions. */
+    /** Kafka's internal topics. Tools would mistake a topic of such a name for the state of groups or transactions. */
     private static final Set<String> RESERVED_NAMES =
             Set.of("__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata");
 
@@ -51,15 +51,15 @@ public final class TopicRules {
     }
 
     /**
-     * The replication factor for a Kafka client that asks for this one. An even number tolerates no more failures than the odd
+     * Maps the replication factor that a Kafka client requests to an odd one. An even number tolerates no more failures than the odd
      * one below it, and with two replicas each lost node would stop the topic. So 2 and 4 are rounded up where there are
      * enough nodes. Where there are not, 2 becomes 1: it is the default of many tools.
      */
-    public static int oddReplicationFactor(int asked, int nodes) {
-        if ((asked == 2 || asked == 4) && nodes > asked) {
-            return asked + 1;
+    public static int oddReplicationFactor(int requested, int nodes) {
+        if ((requested == 2 || requested == 4) && nodes > requested) {
+            return requested + 1;
         }
-        return asked == 2 ? 1 : asked;
+        return requested == 2 ? 1 : requested;
     }
 
     /**
@@ -107,15 +107,15 @@ public final class TopicRules {
         return Optional.empty();
     }
 
-    /** No topic has this name. Suggests similar names, and how to create it. */
+    /** The refusal for an unknown topic name. It suggests similar names, and how to create the topic. */
     public static Refusal unknownTopic(String name, Collection<String> known) {
         List<String> close = DidYouMean.closest(name, known);
-        String meant = close.isEmpty() ? "" : "did you mean " + String.join(" or ", close) + "? ";
+        String suggestion = close.isEmpty() ? "" : "did you mean " + String.join(" or ", close) + "? ";
         String create = Names.isName(name) ? "create it: raftlog topic create " + name : "";
         return new Refusal(
                 ErrorCode.UNKNOWN_TOPIC,
                 "topic \"" + Names.printable(name) + "\" does not exist",
-                (meant + create).strip());
+                (suggestion + create).strip());
     }
 
     public static Refusal unknownTopicId(UUID id) {

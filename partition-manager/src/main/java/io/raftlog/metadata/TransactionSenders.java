@@ -5,34 +5,33 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The last command to the coordinator of transactions from each sender. A command without an answer is proposed again, and
- * its first copy may still arrive, when the producer has gone on to its next transaction.
+ * Deduplicates transaction commands by sender and sequence number. A command without a reply is proposed again, and its first copy may arrive after the producer has begun its next transaction.
  *
  * <p>Confined to the apply thread of the metadata group.
  */
 final class TransactionSenders {
-    /** Each start of a node is one more. */
-    private static final int MOST_REMEMBERED = 50;
+    /** Each start of a node is a new sender. */
+    private static final int MAX_SENDERS = 50;
 
-    /** Numbers by sender; those heard last come last. */
+    /** The highest number of each sender, the least recently seen sender first. */
     private final Map<Long, Long> last;
 
     TransactionSenders(Map<Long, Long> last) {
         this.last = new LinkedHashMap<>(last);
     }
 
-    /** Whether the command is later than all before from this sender. It is remembered. */
+    /** Records the command, and returns whether its number is the sender's highest so far. */
     boolean isNew(ChangeTransactions command) {
         long before = last.getOrDefault(command.getSender(), 0L);
         last.remove(command.getSender());
         last.put(command.getSender(), Math.max(before, command.getNumber()));
-        if (last.size() > MOST_REMEMBERED) {
+        if (last.size() > MAX_SENDERS) {
             last.remove(last.keySet().iterator().next());
         }
         return command.getNumber() > before;
     }
 
-    /** In an order that has to be kept. */
+    /** A copy in eviction order, which a snapshot must preserve. */
     Map<Long, Long> all() {
         return new LinkedHashMap<>(last);
     }

@@ -194,6 +194,7 @@ class ConsumerGroupsTest {
         assertThat(first.heartbeat().getError().getCode()).isEqualTo(ErrorCode.STALE_MEMBER_EPOCH.id());
     }
 
+    @Slow("the coordinator resolves patterns at most every ten seconds")
     @Test
     void aPatternMatchesTopicsCreatedLater() {
         createWithRecords("pattern-a", 1);

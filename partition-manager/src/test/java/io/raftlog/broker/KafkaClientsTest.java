@@ -100,7 +100,7 @@ class KafkaClientsTest {
         List<String> sent = IntStream.range(0, 300).mapToObj(i -> "value " + i).toList();
 
         for (int node = 1; node <= NODES; node++) {
-            String topic = "partition-of-" + node;
+            String topic = "bootstrapped-from-" + node;
             List<RecordMetadata> written = new ArrayList<>();
             try (KafkaProducer<String, String> producer = kafka.producer(node, Map.of())) {
                 for (var result : sent.stream()

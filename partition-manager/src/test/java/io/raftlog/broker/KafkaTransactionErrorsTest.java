@@ -368,7 +368,7 @@ class KafkaTransactionErrorsTest {
                     .setCommitted(commit);
         }
 
-        /** Returns the only error in the response. */
+        /** Returns the only error code in the response. */
         Errors call(ApiKeys api, short version, ApiMessage request) throws IOException {
             AbstractResponse response = client.call(api, version, request);
             assertThat(response.errorCounts()).hasSize(1);

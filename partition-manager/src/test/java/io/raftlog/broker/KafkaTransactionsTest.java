@@ -44,7 +44,6 @@ class KafkaTransactionsTest {
     static void start() throws Exception {
         nodes = new TestCluster(folder, NODES)
                 .withKafka()
-                .with(TestCluster.STEADY_LEADERS)
                 .with(Map.of("auto.create.topics.enable", "true", "default.partitions", String.valueOf(PARTITIONS)))
                 .start();
         kafka = new KafkaAccess(nodes);
@@ -159,7 +158,6 @@ class KafkaTransactionsTest {
             for (int node = 1; node <= NODES; node++) {
                 nodes.stop(node);
                 nodes.startNode(node);
-                nodes.awaitStable();
                 for (int partition = 0; partition < PARTITIONS; partition++) {
                     producer.send(new ProducerRecord<>(topic, partition, "k", "after the restart of " + node))
                             .get();

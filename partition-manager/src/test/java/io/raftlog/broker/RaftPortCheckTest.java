@@ -75,7 +75,7 @@ class RaftPortCheckTest {
         unreachable.put(1, "Connect timed out");
         unreachable.put(2, "Connect timed out");
 
-        check.pass();
+        check.run();
 
         assertThat(check.notices()).isEmpty();
     }
@@ -93,8 +93,8 @@ class RaftPortCheckTest {
     }
 
     private List<String> messages() {
-        check.pass();
-        check.pass();
+        check.run();
+        check.run();
         return check.notices().stream().map(StatusNotice::message).toList();
     }
 

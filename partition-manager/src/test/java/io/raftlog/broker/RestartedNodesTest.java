@@ -55,6 +55,7 @@ class RestartedNodesTest {
         }
     }
 
+    @Slow("restarts all nodes")
     @Test
     void aRetriedBatchKeepsItsFirstOffsetAcrossARestart() throws Exception {
         PartitionId id = nodes.createPartition("orders");

@@ -57,7 +57,7 @@ final class TestCluster implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(60);
     static final UUID METADATA_GROUP = HostedMetadataGroup.groupIdOf("test");
 
-    /** For tests that stop no node: a loaded machine must not cause elections. */
+    /** For tests that rely on their leaders: a loaded machine must not cause elections. */
     static final Map<String, String> STEADY_LEADERS = Map.of("election.timeout.ms", "4000", "peer.silence.ms", "10000");
 
     /** Raft logs are purged early and are not kept for replicas that lag. */

@@ -14,7 +14,7 @@ class ClusterLevelTest {
     private final MetadataFixture metadata = new MetadataFixture().nodes(3);
 
     @Test
-    void theLevelRisesOnlyIfEveryNodeCanDoIt() {
+    void theLevelRisesOnlyIfEveryNodeSupportsIt() {
         assertThat(metadata.state.image().level()).isEqualTo(1);
         assertThat(metadata.apply(Commands.raiseLevel(2, Set.of(1, 3))))
                 .isInstanceOfSatisfying(
@@ -29,7 +29,7 @@ class ClusterLevelTest {
     }
 
     @Test
-    void aNodeThatCannotDoTheLevelIsNotRegistered() {
+    void aNodeThatDoesNotSupportTheLevelIsNotRegistered() {
         metadata.accept(Commands.raiseLevel(2, Set.of(1, 2, 3)));
         Command.Builder old = MetadataFixture.registration(2, 9402).toBuilder();
         old.getRegisterNodeBuilder().setNewestLevel(1);
@@ -50,7 +50,7 @@ class ClusterLevelTest {
     }
 
     @Test
-    void aCommandIsWrittenInTheOldestFormatThatHasRoomForIt() throws Exception {
+    void aCommandIsWrittenInTheLowestFormatThatCanRepresentIt() throws Exception {
         var barrier = Commands.barrier();
 
         assertThat(formatOf(barrier, 1)).isEqualTo(2);

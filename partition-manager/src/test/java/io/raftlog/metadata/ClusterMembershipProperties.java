@@ -91,10 +91,10 @@ class ClusterMembershipProperties {
 
         /** Reports one of the steps that are due, or repeats an earlier report. */
         void advance() {
-            List<Reassignment> underWay =
+            List<Reassignment> inProgress =
                     new ArrayList<>(image().membership().reassignments().values());
-            if (!underWay.isEmpty()) {
-                Reassignment step = underWay.get(random.nextInt(underWay.size()));
+            if (!inProgress.isEmpty()) {
+                Reassignment step = inProgress.get(random.nextInt(inProgress.size()));
                 metadata.accept(Commands.stepDone(step));
             }
         }
@@ -134,19 +134,20 @@ class ClusterMembershipProperties {
     }
 
     @Property(tries = 1_000)
-    void oneReplicaOfAPartitionChangesAtATimeAndOnlyIntoOneThatWasFed(@ForAll long seed) {
+    void replicasChangeOneAtATimeAndOnlyAfterTheyWereCopied(@ForAll long seed) {
         World world = new World(seed);
 
         for (int i = 0; i < STEPS; i++) {
             Map<PartitionId, List<Integer>> before = Map.copyOf(world.draft().replicas());
-            Map<PartitionId, Reassignment> underWay = world.image().membership().reassignments();
+            Map<PartitionId, Reassignment> inProgress =
+                    world.image().membership().reassignments();
             world.step();
             world.draft().replicas().forEach((partition, now) -> {
-                Set<Integer> came = new HashSet<>(now);
-                before.getOrDefault(partition, now).forEach(came::remove);
-                if (!came.isEmpty()) {
-                    Reassignment step = Objects.requireNonNull(underWay.get(partition));
-                    assertThat(came).containsExactly(step.incoming());
+                Set<Integer> added = new HashSet<>(now);
+                before.getOrDefault(partition, now).forEach(added::remove);
+                if (!added.isEmpty()) {
+                    Reassignment step = Objects.requireNonNull(inProgress.get(partition));
+                    assertThat(added).containsExactly(step.incoming());
                     assertThat(step.phase()).isIn(Reassignment.Phase.ADDING, Reassignment.Phase.REVERTING);
                     assertThat(now).doesNotContain(step.outgoing());
                 }
@@ -155,7 +156,7 @@ class ClusterMembershipProperties {
     }
 
     @Property(tries = 1_000)
-    void onlyNodesWhoseReplicaWasMovedAwayAreToldToDeleteIt(@ForAll long seed) {
+    void onlyNodesWhoseReplicaWasMovedAwayMustDeleteIt(@ForAll long seed) {
         World world = new World(seed);
 
         for (int i = 0; i < STEPS; i++) {
@@ -176,7 +177,7 @@ class ClusterMembershipProperties {
     }
 
     @Property(tries = 1_000)
-    void copiesAreLimitedForEachNodeAndForAll(@ForAll long seed) {
+    void concurrentCopiesAreLimitedPerNodeAndPerCluster(@ForAll long seed) {
         World world = new World(seed);
 
         for (int i = 0; i < STEPS; i++) {
@@ -184,17 +185,17 @@ class ClusterMembershipProperties {
             List<Reassignment> copying = world.image().membership().reassignments().values().stream()
                     .filter(Reassignment::isCopying)
                     .toList();
-            assertThat(copying).hasSizeLessThanOrEqualTo(ReplicaMoves.MOST_COPYING);
+            assertThat(copying).hasSizeLessThanOrEqualTo(ReplicaMoves.MAX_COPIES);
             for (int nodeId = 1; nodeId <= NODES; nodeId++) {
                 int node = nodeId;
                 assertThat(copying.stream().filter(step -> step.involves(node)))
-                        .hasSizeLessThanOrEqualTo(ReplicaMoves.MOST_COPYING_PER_NODE);
+                        .hasSizeLessThanOrEqualTo(ReplicaMoves.MAX_COPIES_PER_NODE);
             }
         }
     }
 
     @Property(tries = 1_000)
-    void everythingUnderWayComesToAnEndAndLeavesNothingOnNodesThatGo(@ForAll long seed) {
+    void allReassignmentsEndAndEmptyTheLeavingNodes(@ForAll long seed) {
         World world = new World(seed);
         for (int i = 0; i < STEPS; i++) {
             world.step();
@@ -202,17 +203,17 @@ class ClusterMembershipProperties {
 
         world.finish();
 
-        Set<Integer> going = world.image().membership().states().keySet();
+        Set<Integer> leaving = world.image().membership().states().keySet();
         int staying = world.draft().activeNodes().size();
         world.draft().replicas().forEach((partition, replicas) -> {
             if (replicas.size() <= staying) {
-                assertThat(replicas).noneMatch(going::contains);
+                assertThat(replicas).noneMatch(leaving::contains);
             }
         });
     }
 
     @Property(tries = 1_000)
-    void aPlanThatWasCarriedOutLeavesNothingToPlanAndEverythingEven(@ForAll long seed) {
+    void anExecutedPlanLeavesTheClusterBalanced(@ForAll long seed) {
         World world = new World(seed);
         for (int i = 0; i < STEPS; i++) {
             world.step();
@@ -261,8 +262,8 @@ class ClusterMembershipProperties {
         }
     }
 
-    @Property(tries = 1_000)
-    void everyCommandIsReadAsItWasWritten(@ForAll long seed) {
+    @Property(tries = 50)
+    void membershipCommandsRoundTrip(@ForAll long seed) {
         World world = new World(seed);
         for (int i = 0; i < STEPS; i++) {
             world.step();

@@ -11,7 +11,7 @@ class ClusterMembershipTest {
     private final MetadataFixture metadata = new MetadataFixture();
 
     @Test
-    void aMoveDoesNotGoOnToANodeThatWasRemovedMeanwhile() {
+    void aMoveSkipsATargetNodeThatWasRemovedMeanwhile() {
         metadata.nodes(5);
         PartitionId partition = partition();
         List<Integer> held = replicas(partition);
@@ -22,7 +22,7 @@ class ClusterMembershipTest {
         metadata.accept(Commands.moveReplicas(List.of(Commands.move(partition, target))));
 
         metadata.accept(Commands.removeNode(others.get(1), true));
-        metadata.accept(Commands.stepDone(underWay(partition)));
+        metadata.accept(Commands.stepDone(inProgress(partition)));
 
         assertThat(metadata.state.image().nodes()).doesNotContainKey(others.get(1));
         assertThat(replicas(partition)).containsExactly(others.get(0), held.get(1), held.get(2));
@@ -30,25 +30,25 @@ class ClusterMembershipTest {
     }
 
     @Test
-    void aReplicaThatHadNowhereToGoLeavesItsNodeOnceAnotherOneJoins() {
+    void aReplicaOnADrainingNodeMovesOnceAnotherNodeJoins() {
         metadata.nodes(3);
         PartitionId partition = partition();
         int drained = replicas(partition).get(1);
         metadata.accept(Commands.rebuildReplica(partition, replicas(partition).get(0)));
         metadata.accept(Commands.drainNode(drained));
         while (!metadata.state.image().membership().reassignments().isEmpty()) {
-            metadata.accept(Commands.stepDone(underWay(partition)));
+            metadata.accept(Commands.stepDone(inProgress(partition)));
         }
         assertThat(replicas(partition)).contains(drained);
 
         metadata.accept(MetadataFixture.registration(4, 9404));
-        metadata.accept(Commands.stepDone(underWay(partition)));
+        metadata.accept(Commands.stepDone(inProgress(partition)));
 
         assertThat(replicas(partition)).doesNotContain(drained).contains(4);
     }
 
     @Test
-    void aReplicaThatLosesTwiceWhatItWasFedIsTakenOutOnce() {
+    void anIncomingReplicaThatIsLostTwiceIsRemovedOnce() {
         metadata.nodes(4);
         PartitionId partition = partition();
         List<Integer> held = replicas(partition);
@@ -57,7 +57,7 @@ class ClusterMembershipTest {
                 Commands.moveReplicas(List.of(Commands.move(partition, List.of(incoming, held.get(1), held.get(2))))));
 
         metadata.accept(Commands.rebuildReplica(partition, incoming));
-        assertThat(underWay(partition).phase()).isEqualTo(Reassignment.Phase.REVERTING);
+        assertThat(inProgress(partition).phase()).isEqualTo(Reassignment.Phase.REVERTING);
 
         metadata.acceptWithoutEffect(Commands.rebuildReplica(partition, incoming));
     }
@@ -70,7 +70,7 @@ class ClusterMembershipTest {
         return metadata.topic("orders").partitions().get(partition.partition()).replicas();
     }
 
-    private Reassignment underWay(PartitionId partition) {
+    private Reassignment inProgress(PartitionId partition) {
         return metadata.state.image().membership().reassignment(partition).orElseThrow();
     }
 }

@@ -13,12 +13,12 @@ class DidYouMeanTest {
     }
 
     @Test
-    void swappedNeighboursAreOneMistake() {
+    void aTranspositionIsOneEdit() {
         assertThat(DidYouMean.distance("paymnets", "payments")).isEqualTo(1);
     }
 
     @Test
-    void caseIsNoMistake() {
+    void caseIsIgnored() {
         assertThat(DidYouMean.distance("Orders", "orders")).isZero();
     }
 

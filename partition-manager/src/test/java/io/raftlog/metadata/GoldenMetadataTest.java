@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * What nodes have written at each cluster level, in {@code golden-metadata.txt}: level, name, bytes. It must be readable
- * for ever, and a node writes exactly that as long as the cluster is at that level.
+ * forever, and a node writes exactly that as long as the cluster is at that level.
  *
  * <p>Level 1 is closed, level 2 is open until the first release. A new kind of command, or a new field of an old one,
  * belongs to the level after the last closed one: see CONTRIBUTING.md.
@@ -55,7 +55,7 @@ class GoldenMetadataTest {
     }
 
     @Test
-    void everyKindOfCommandIsThere() throws Exception {
+    void everyKindOfCommandHasGoldenBytes() throws Exception {
         var kinds = EnumSet.of(Command.CommandCase.COMMAND_NOT_SET);
         var changes = EnumSet.of(ChangeMembership.ChangeCase.CHANGE_NOT_SET);
         for (Golden golden : golden()) {
@@ -170,7 +170,7 @@ class GoldenMetadataTest {
         return commands;
     }
 
-    /** That of level 2 differs by what it knows of transactions. */
+    /** The snapshot of level 2 also has transactions. */
     private static MetadataSnapshot snapshot(int level) {
         MetadataFixture metadata = new MetadataFixture().nodes(4);
         metadata.create("orders", 1, 3);

@@ -25,7 +25,7 @@ class GroupConfigsTest {
     }
 
     @Test
-    void aGroupThatLosesItsLastSettingMakesRoomForAnother() {
+    void aGroupWithoutSettingsDoesNotCountTowardsTheLimit() {
         var second = Commands.alterGroupConfigs("second", Map.of("a", "1"), Set.of(), 1);
         state.apply(Commands.alterGroupConfigs("first", Map.of("a", "1"), Set.of(), 1));
         assertThat(state.apply(second)).isInstanceOf(MetadataReply.Refused.class);

@@ -15,7 +15,7 @@ class GroupLogStateTest {
     private final MetadataState state = new MetadataState();
 
     @Test
-    void ofEachKeyTheLastRecordIsKeptInTheOrderOfWriting() {
+    void theLastRecordOfEachKeyIsKeptInOffsetOrder() {
         open(1);
         append(1, 0, record("a", "1"), record("b", "1"));
         append(1, 2, record("a", "2"), record("c", "1"), record("b", null));
@@ -25,7 +25,7 @@ class GroupLogStateTest {
     }
 
     @Test
-    void whatAnEarlierCoordinatorHasOnItsWayComesTooLate() {
+    void appendsOfAnEarlierCoordinatorAreFenced() {
         open(1);
         append(1, 0, record("a", "1"));
         open(2);
@@ -44,7 +44,7 @@ class GroupLogStateTest {
     }
 
     @Test
-    void whatWouldLeaveAGapOrComesTwiceIsRefused() {
+    void gapsAndDuplicatesAreRefused() {
         open(1);
         append(1, 0, record("a", "1"));
 
@@ -63,7 +63,7 @@ class GroupLogStateTest {
     }
 
     @Test
-    void aSnapshotHoldsWhatIsKept() {
+    void aSnapshotPreservesTheGroupLog() {
         open(3);
         append(3, 0, record("a", "1"), record("b", ""), record("a", "2"));
         var snapshot = new MetadataSnapshot(new EntryPosition(1, 5), state.image(), state.groupLog());
@@ -79,7 +79,7 @@ class GroupLogStateTest {
     }
 
     @Test
-    void commandsSurviveTheirBytes() {
+    void anAppendRoundTrips() {
         var command = Commands.appendGroupRecords(7, 9, List.of(record("a", ""), record("b", null)));
 
         assertThat(MetadataCodec.decodeCommand(MetadataCodec.encodeCommand(command, 1)))

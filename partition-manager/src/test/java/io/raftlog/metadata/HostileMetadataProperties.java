@@ -43,7 +43,7 @@ class HostileMetadataProperties {
     }
 
     @Property
-    void aGarbledReplyIsAReplyOrRefused(@ForAll("replies") byte[] bytes) {
+    void aGarbledReplyIsDecodedOrRejected(@ForAll("replies") byte[] bytes) {
         try {
             assertThat(MetadataCodec.decodeReply(ByteBuffer.wrap(bytes))).isNotNull();
         } catch (IllegalStateException refused) {
@@ -52,7 +52,7 @@ class HostileMetadataProperties {
     }
 
     @Property
-    void aGarbledSnapshotIsASnapshotOrRefused(@ForAll("snapshots") byte[] bytes) {
+    void aGarbledSnapshotIsDecodedOrRejected(@ForAll("snapshots") byte[] bytes) {
         try {
             assertThat(MetadataSnapshotCodec.decode(ByteBuffer.wrap(bytes))).isNotNull();
         } catch (IllegalArgumentException refused) {

@@ -36,7 +36,7 @@ public final class MemoryGroupLog {
                 Format.NEWEST_LEVEL));
     }
 
-    /** Carries out a command to the coordinator of transactions at once. */
+    /** Applies a transaction change immediately. */
     public TransactionReply apply(TransactionChange command) {
         MetadataReply reply = apply(Commands.changeTransactions(1, ++changes, 0, List.of(command)));
         return ((MetadataReply.Transactions) reply).replies().get(0);
@@ -90,13 +90,13 @@ public final class MemoryGroupLog {
             if (i < survivors) {
                 apply(proposal.command());
             }
-            leadership.unheard.add(proposal.reply());
+            leadership.lostReplies.add(proposal.reply());
         }
         leadership = new Leadership();
         return leadership;
     }
 
-    /** Carries out a command at once. */
+    /** Applies a command immediately. */
     public MetadataReply apply(Command command) {
         long before = state.image().version();
         MetadataReply reply = state.apply(command);
@@ -110,7 +110,7 @@ public final class MemoryGroupLog {
     }
 
     private final class Leadership implements GroupLog {
-        private final List<CompletableFuture<MetadataReply>> unheard = new ArrayList<>();
+        private final List<CompletableFuture<MetadataReply>> lostReplies = new ArrayList<>();
         private boolean deposed;
 
         @Override
@@ -133,7 +133,7 @@ public final class MemoryGroupLog {
         private CompletableFuture<Long> propose(Command command) {
             CompletableFuture<MetadataReply> reply = new CompletableFuture<>();
             if (deposed) {
-                unheard.add(reply);
+                lostReplies.add(reply);
             } else {
                 // Encoded and decoded, as over the network.
                 proposals.add(new Proposal(

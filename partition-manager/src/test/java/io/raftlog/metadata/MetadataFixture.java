@@ -66,7 +66,7 @@ final class MetadataFixture {
         return state.apply(command);
     }
 
-    /** Carries out a command that must not be refused. A node may be asked to register again. */
+    /** Applies a command that must not be refused. A registration may still need a retry. */
     MetadataReply accept(Command command) {
         MetadataReply reply = apply(command);
         if (isRefused(reply)) {
@@ -75,7 +75,7 @@ final class MetadataFixture {
         return reply;
     }
 
-    /** Carries out a command, which must be accepted and change nothing. */
+    /** Applies a command, which must be accepted and change nothing. */
     void acceptWithoutEffect(Command command) {
         MetadataImage before = state.image();
         accept(command);

@@ -30,7 +30,7 @@ class MetadataProperties {
     }
 
     @Property
-    void aStateTakenFromAnImageGoesOnAsTheOneThatMadeIt(
+    void aStateResumedFromAnImageBehavesLikeTheOriginal(
             @ForAll("commands") List<Command> before, @ForAll("commands") List<Command> after) {
         MetadataFixture whole = new MetadataFixture();
         before.forEach(whole::apply);
@@ -143,7 +143,7 @@ class MetadataProperties {
     }
 
     @Property
-    void commandsSurviveTheirBytes(@ForAll("commands") List<Command> commands) {
+    void commandsRoundTrip(@ForAll("commands") List<Command> commands) {
         for (Command command : commands) {
             assertThat(MetadataCodec.decodeCommand(MetadataCodec.encodeCommand(command, 1)))
                     .isEqualTo(command);
@@ -151,7 +151,7 @@ class MetadataProperties {
     }
 
     @Property
-    void repliesSurviveTheirBytes(@ForAll("commands") List<Command> commands) {
+    void repliesRoundTrip(@ForAll("commands") List<Command> commands) {
         MetadataFixture metadata = new MetadataFixture();
 
         for (Command command : commands) {

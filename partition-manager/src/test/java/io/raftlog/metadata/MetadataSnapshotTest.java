@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class MetadataSnapshotTest {
-    private static final MetadataMembers NOBODY = nodeId -> new CompletableFuture<>();
+    private static final MetadataMembers NO_MEMBERS = nodeId -> new CompletableFuture<>();
 
     @TempDir
     Path directory;
@@ -78,14 +78,14 @@ class MetadataSnapshotTest {
     }
 
     @Test
-    void aMachineBeginsWithTheSnapshotAndGoesOnBehindIt() throws IOException {
-        MetadataStateMachine machine = MetadataStateMachine.restore(new LatestMetadata(), file, NOBODY);
+    void aMachineResumesFromItsSnapshot() throws IOException {
+        MetadataStateMachine machine = MetadataStateMachine.restore(new LatestMetadata(), file, NO_MEMBERS);
         apply(machine, 5, MetadataFixture.registration(1, 9401));
         machine.passed(new EntryPosition(2, 6));
         machine.checkpoint().orElseThrow().write();
         LatestMetadata images = new LatestMetadata();
 
-        MetadataStateMachine restored = MetadataStateMachine.restore(images, file, NOBODY);
+        MetadataStateMachine restored = MetadataStateMachine.restore(images, file, NO_MEMBERS);
         restored.opened(new NoGroup());
 
         assertThat(restored.restored()).contains(new EntryPosition(2, 6));
@@ -108,7 +108,7 @@ class MetadataSnapshotTest {
     void nothingIsPublishedBeforeThereWasASnapshot() throws IOException {
         LatestMetadata images = new LatestMetadata();
 
-        MetadataStateMachine machine = MetadataStateMachine.restore(images, file, NOBODY);
+        MetadataStateMachine machine = MetadataStateMachine.restore(images, file, NO_MEMBERS);
         machine.opened(new NoGroup());
 
         assertThat(machine.restored()).isEmpty();
@@ -116,14 +116,14 @@ class MetadataSnapshotTest {
     }
 
     @Test
-    void aMachineThatLagsTakesOverAllThatAnotherHas() throws IOException {
+    void aLaggingMachineInstallsTheStateOfAnotherMember() throws IOException {
         MetadataStateMachine ahead = new MetadataStateMachine(new LatestMetadata());
         apply(ahead, 5, MetadataFixture.registration(1, 9401));
         apply(ahead, 6, MetadataFixture.registration(2, 9402));
-        var answers = new ArrayDeque<>(List.of(Optional.<ByteBuffer>empty(), ahead.stateBytes()));
+        var responses = new ArrayDeque<>(List.of(Optional.<ByteBuffer>empty(), ahead.stateBytes()));
         LatestMetadata images = new LatestMetadata();
         MetadataStateMachine lagging = MetadataStateMachine.restore(
-                images, file, nodeId -> CompletableFuture.completedFuture(answers.remove()));
+                images, file, nodeId -> CompletableFuture.completedFuture(responses.remove()));
 
         assertThat(lagging.seed(List.of(2), 6)).isEmpty();
         assertThat(lagging.seed(List.of(2), 6)).isEmpty();
@@ -137,11 +137,11 @@ class MetadataSnapshotTest {
         assertThat(images.latest().nodes()).containsOnlyKeys(1, 2);
         apply(lagging, 7, MetadataFixture.registration(3, 9403));
         assertThat(images.latest().nodes()).containsOnlyKeys(1, 2, 3);
-        assertThat(MetadataStateMachine.restore(new LatestMetadata(), file, NOBODY)
+        assertThat(MetadataStateMachine.restore(new LatestMetadata(), file, NO_MEMBERS)
                         .restoredFromSeed())
                 .isTrue();
         lagging.checkpoint().orElseThrow().write();
-        assertThat(MetadataStateMachine.restore(new LatestMetadata(), file, NOBODY)
+        assertThat(MetadataStateMachine.restore(new LatestMetadata(), file, NO_MEMBERS)
                         .restoredFromSeed())
                 .isFalse();
     }
@@ -154,13 +154,13 @@ class MetadataSnapshotTest {
         bytes[bytes.length / 2] ^= 4;
         Files.write(path, bytes);
 
-        assertThatThrownBy(() -> MetadataStateMachine.restore(new LatestMetadata(), file, NOBODY))
+        assertThatThrownBy(() -> MetadataStateMachine.restore(new LatestMetadata(), file, NO_MEMBERS))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(path.toString());
     }
 
     @Test
-    void aSnapshotOfANewerProgramIsRefused() throws IOException {
+    void aSnapshotOfANewerFormatIsRefused() throws IOException {
         new ChecksummedFile(
                         new LocalDisk(),
                         directory.resolve("snapshot"),

@@ -58,7 +58,7 @@ class MetadataStateMachineTest {
     }
 
     @Test
-    void bytesThatAreNoCommandStopTheReplica() {
+    void aMalformedCommandStopsTheReplica() {
         assertThatThrownBy(() -> machine.apply(new EntryPosition(1, 1), ByteBuffer.wrap(new byte[] {-1, -1, -1})))
                 .isInstanceOf(IllegalStateException.class);
     }

@@ -60,7 +60,7 @@ class MetadataStateTest {
     }
 
     @Test
-    void aCreationProposedTwiceIsAnsweredAsTheFirstTime() {
+    void aCreationProposedTwiceGetsTheSameReply() {
         metadata.nodes(3);
         Command creation = metadata.creation("orders", 6, 3);
         MetadataReply first = metadata.accept(creation);
@@ -106,7 +106,7 @@ class MetadataStateTest {
     }
 
     @Test
-    void aNameOf249CharactersIsTakenAndOneOf250IsRefused() {
+    void aNameOf249CharactersIsAcceptedAndOneOf250IsRefused() {
         metadata.nodes(1);
 
         metadata.create("a".repeat(249), 1, 1);
@@ -148,9 +148,9 @@ class MetadataStateTest {
     }
 
     @Test
-    void aTopicThatANodeHasNoRoomForIsRefusedBeforeAnythingIsMade() {
+    void aTopicThatExceedsANodesCapacityIsRefusedAsAWhole() {
         metadata.nodes(3);
-        metadata.accept(roomFor(2, 30));
+        metadata.accept(registrationWithCapacity(2, 30));
         metadata.create("first", 20, 3);
 
         Refusal refusal = metadata.refuse(metadata.creation("second", 11, 3));
@@ -161,14 +161,14 @@ class MetadataStateTest {
         assertThat(metadata.refuse(metadata.partitions("first", 31, true)).code())
                 .isEqualTo(ErrorCode.LIMIT_EXCEEDED);
         metadata.create("third", 10, 3);
-        metadata.accept(roomFor(2, 31));
+        metadata.accept(registrationWithCapacity(2, 31));
         metadata.create("fourth", 1, 3);
     }
 
     @Test
-    void aNodeThatIsFullIsPassedOverWhereOthersAreNot() {
+    void placementSkipsAFullNode() {
         metadata.nodes(3);
-        metadata.accept(roomFor(2, 1));
+        metadata.accept(registrationWithCapacity(2, 1));
 
         RegisteredTopic topic = metadata.create("orders", 30, 1);
 
@@ -177,7 +177,7 @@ class MetadataStateTest {
                 .hasSize(1);
     }
 
-    private static Command roomFor(int nodeId, int replicas) {
+    private static Command registrationWithCapacity(int nodeId, int replicas) {
         Command.Builder command = MetadataFixture.registration(nodeId, 9400 + nodeId).toBuilder();
         command.getRegisterNodeBuilder().setMaxReplicas(replicas).setReplicaLimit("40 threads (TasksMax=)");
         return command.build();
@@ -209,7 +209,7 @@ class MetadataStateTest {
     }
 
     @Test
-    void aPartitionCountAskedForTwiceAddsOnce() {
+    void theSamePartitionCountRequestedTwiceAddsOnce() {
         metadata.nodes(3);
         metadata.create("orders", 6, 3);
         metadata.accept(metadata.partitions("orders", 8, true));
@@ -238,7 +238,7 @@ class MetadataStateTest {
     @ValueSource(
             strings = {"max.message.bytes=-1", "max.message.bytes=x", "compression.type=brotli", "max.mesage.bytes=2048"
             })
-    void aConfigThatIsUnknownOutOfRangeOrNotActedOnIsRefused(String setting) {
+    void anUnknownOrInvalidConfigIsRefused(String setting) {
         metadata.nodes(1);
         RegisteredTopic orders = metadata.create("orders", 1, 1);
         String[] keyAndValue = setting.split("=", 2);
@@ -314,7 +314,7 @@ class MetadataStateTest {
     }
 
     @Test
-    void aNodeThatLostItsMetadataIsHeldOffUntilItIsOutOfTheMetadataGroupAndKeepsItsReplicas() {
+    void aNodeThatLostItsMetadataWaitsUntilItIsOutOfTheMetadataGroupAndKeepsItsReplicas() {
         MetadataFixture metadata = new MetadataFixture().nodes(3);
         metadata.create("orders", 1, 3);
         Command registration = MetadataFixture.registration(2, 9402);
@@ -331,7 +331,7 @@ class MetadataStateTest {
     }
 
     @Test
-    void onlyReplicasThatHaveNotBegunMayBeBlank() {
+    void onlyReplicasWithoutEntriesMayBeBlank() {
         MetadataFixture metadata = new MetadataFixture().nodes(3);
         RegisteredTopic orders = metadata.create("orders", 2, 3);
         metadata.accept(metadata.partitions("orders", 3, true));
@@ -346,7 +346,7 @@ class MetadataStateTest {
     }
 
     /**
-     * All other commands have to wait for it. With a copy of the membership for each partition the cost would be
+     * A creation blocks all other commands. With a copy of the membership for each partition the cost would be
      * quadratic.
      */
     @Test
@@ -420,7 +420,7 @@ class MetadataStateTest {
     }
 
     @Test
-    void anUnknownTopicIsRefusedWithNamesThatAreClose() {
+    void anUnknownTopicIsRefusedWithSimilarNames() {
         Refusal refusal = TopicRules.unknownTopic("order", Set.of("orders", "payments"));
 
         assertThat(refusal.hint()).isEqualTo("did you mean orders? create it: raftlog topic create order");

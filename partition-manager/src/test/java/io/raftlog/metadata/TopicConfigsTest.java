@@ -29,7 +29,7 @@ class TopicConfigsTest {
                 "max.compaction.lag.ms,0",
                 "min.cleanable.dirty.ratio,1.5",
             })
-    void whatCannotBeIsRefusedByName(String key, String value) {
+    void anInvalidValueIsRefusedWithItsKey(String key, String value) {
         assertThat(TopicConfigs.check(Map.of(key, value), 3)).hasValueSatisfying(refusal -> {
             assertThat(refusal.code()).isEqualTo(ErrorCode.INVALID_CONFIG);
             assertThat(refusal.message()).contains(key).contains(value);
@@ -66,7 +66,7 @@ class TopicConfigsTest {
     }
 
     @Test
-    void theLeastLagCannotBeMoreThanTheMost() {
+    void theMinimumCompactionLagCannotExceedTheMaximum() {
         assertThat(TopicConfigs.check(Map.of("min.compaction.lag.ms", "10", "max.compaction.lag.ms", "9"), 3))
                 .hasValueSatisfying(refusal -> assertThat(refusal.message())
                         .contains("min.compaction.lag.ms 10")
@@ -79,14 +79,14 @@ class TopicConfigsTest {
         "remote.storage.enable,true,nowhere else",
         "min.insync.replicas,3,on 2 of 3 replicas",
     })
-    void whatKafkaCouldAndThisCannotIsRefusedWithTheReason(String key, String value, String reason) {
+    void anUnsupportedValueIsRefusedWithTheReason(String key, String value, String reason) {
         assertThat(TopicConfigs.check(Map.of(key, value), 3))
                 .hasValueSatisfying(
                         refusal -> assertThat(refusal.message()).contains(key).contains(reason));
     }
 
     @Test
-    void whatAsksForNothingElseThanWhatHoldsIsTakenAndChangesNothing() {
+    void settingsWithoutEffectAreAcceptedAndIgnored() {
         Map<String, String> ofKafkasTools = Map.of(
                 "compression.type",
                 "producer",
@@ -109,7 +109,7 @@ class TopicConfigsTest {
     }
 
     @Test
-    void whatATopicDoesNotSayItsNodeSaysAndWhatThatDoesNotSayKafkasDefaultsDo() {
+    void topicSettingsOverrideNodeDefaultsWhichOverrideKafkasDefaults() {
         assertThat(TopicConfigs.effective(
                         Map.of("retention.ms", "-1"), 3, Map.of("segment.bytes", "2000000", "retention.ms", "5")))
                 .containsEntry("retention.ms", "-1")

@@ -14,12 +14,12 @@ import org.junit.jupiter.api.Test;
 
 class TransactionSendersTest {
     private static final long PRODUCER = 17;
-    private static final int REMEMBERED = 50;
+    private static final int MAX_SENDERS = 50;
 
     private MetadataFixture metadata = new MetadataFixture();
     private long number;
 
-    /** The node that proposed it got no answer, and its producer went on through another node. */
+    /** The proposing node got no reply, and the producer continued through another node. */
     @Test
     void aLateCopyOfACommitDoesNotEndTheNextTransaction() {
         var offsets = TransactionChanges.enlist("tx", PRODUCER, (short) 0, Set.of(), true, 0);
@@ -44,7 +44,7 @@ class TransactionSendersTest {
         assertThat(phase(resumed)).isEqualTo(Phase.ONGOING);
     }
 
-    /** Its node stood still before it read the request, and the producer repeated it at the next coordinator. */
+    /** The node was paused before it read the request, and the producer retried at the next coordinator. */
     @Test
     void aCommitOfAnEarlierCoordinatorDoesNotEndTheNextTransaction() {
         var offsets = TransactionChanges.enlist("tx", PRODUCER, (short) 0, Set.of(), true, 0);
@@ -64,12 +64,12 @@ class TransactionSendersTest {
     }
 
     @Test
-    void onlySoManySendersAreRemembered() {
-        for (int sender = 0; sender < 2 * REMEMBERED; sender++) {
+    void theNumberOfSendersIsBounded() {
+        for (int sender = 0; sender < 2 * MAX_SENDERS; sender++) {
             metadata.accept(from(sender, TransactionChanges.timeOut("t", 0, 0)));
         }
 
-        assertThat(metadata.state.transactionSenders()).hasSize(REMEMBERED).containsKey(2L * REMEMBERED - 1);
+        assertThat(metadata.state.transactionSenders()).hasSize(MAX_SENDERS).containsKey(2L * MAX_SENDERS - 1);
     }
 
     private Command from(long sender, TransactionChange command) {

@@ -8,58 +8,58 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Shares one execution of an expensive action among concurrent callers. A caller gets the result of an execution that
- * started after its call. One execution runs at a time, with a pause between two.
+ * started after its call. One execution runs at a time, with a minimum interval between two.
  *
  * <p>Thread-safe.
  */
 final class CoalescedCalls {
-    private final Supplier<CompletableFuture<Void>> round;
+    private final Supplier<CompletableFuture<Void>> action;
     private final RequestTimer timer;
-    private final Duration pause;
-    private boolean busy;
-    private @Nullable CompletableFuture<Void> following;
+    private final Duration minInterval;
+    private boolean inFlight;
+    private @Nullable CompletableFuture<Void> pending;
 
-    CoalescedCalls(Supplier<CompletableFuture<Void>> round, RequestTimer timer, Duration pause) {
-        this.round = round;
+    CoalescedCalls(Supplier<CompletableFuture<Void>> action, RequestTimer timer, Duration minInterval) {
+        this.action = action;
         this.timer = timer;
-        this.pause = pause;
+        this.minInterval = minInterval;
     }
 
     /** Completes with the next execution that starts. */
     CompletableFuture<Void> next() {
-        CompletableFuture<Void> mine;
+        CompletableFuture<Void> result;
         synchronized (this) {
-            if (following == null) {
-                following = new CompletableFuture<>();
+            if (pending == null) {
+                pending = new CompletableFuture<>();
             }
-            mine = following;
-            if (busy) {
-                return mine.copy();
+            result = pending;
+            if (inFlight) {
+                return result.copy();
             }
-            busy = true;
-            following = null;
+            inFlight = true;
+            pending = null;
         }
-        run(mine);
-        return mine.copy();
+        run(result);
+        return result.copy();
     }
 
-    private void run(CompletableFuture<Void> asked) {
-        round.get().whenComplete((done, failure) -> {
-            timer.after(pause, this::afterPause);
+    private void run(CompletableFuture<Void> result) {
+        action.get().whenComplete((done, failure) -> {
+            timer.after(minInterval, this::runPending);
             if (failure == null) {
-                asked.complete(null);
+                result.complete(null);
             } else {
-                asked.completeExceptionally(failure);
+                result.completeExceptionally(failure);
             }
         });
     }
 
-    private void afterPause() {
+    private void runPending() {
         CompletableFuture<Void> waiting;
         synchronized (this) {
-            waiting = following;
-            following = null;
-            busy = waiting != null;
+            waiting = pending;
+            pending = null;
+            inFlight = waiting != null;
         }
         if (waiting != null) {
             run(waiting);

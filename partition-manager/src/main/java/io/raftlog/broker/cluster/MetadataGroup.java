@@ -15,11 +15,11 @@ public interface MetadataGroup {
     Duration TIMEOUT = Duration.ofSeconds(10);
 
     /**
-     * Proposes a command until it is answered or a deadline passes. After any failure except {@link
+     * Proposes a command until it gets a reply or times out. After any failure except {@link
      * io.raftlog.raft.ProposalRejectedException} the outcome is unknown.
      */
     CompletableFuture<MetadataReply> propose(Command command);
 
-    /** 0 if unknown. */
+    /** The id of the leader's node; 0 if unknown. */
     int leaderId();
 }

@@ -9,21 +9,21 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The cluster levels that the nodes can do.
+ * The cluster levels that the nodes support.
  *
  * <p>Thread-safe.
  *
- * @param newest the highest level of a node; 0 if it is not heard
+ * @param newest the highest level of a node; 0 if the node is unreachable
  */
 public record NodeLevels(IntUnaryOperator newest) {
-    /** The registered nodes that can do this level. */
+    /** The registered nodes that support this level. */
     public Set<Integer> able(MetadataImage image, int level) {
         return image.nodes().keySet().stream()
                 .filter(node -> newest.applyAsInt(node) >= level)
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** The command that raises the cluster by one level; empty unless every node can do that level. */
+    /** The command that raises the cluster by one level; empty unless every node supports that level. */
     public Optional<Command> next(MetadataImage image) {
         int next = image.level() + 1;
         Set<Integer> able = able(image, next);

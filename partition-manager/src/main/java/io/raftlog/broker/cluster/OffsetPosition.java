@@ -14,7 +14,7 @@ public sealed interface OffsetPosition {
     /** The end offset. It includes every append that was acknowledged before the request. */
     record Latest() implements OffsetPosition {}
 
-    /** Where readers of committed records have to stop. */
+    /** The last stable offset, which bounds read_committed consumers. */
     record LastStable() implements OffsetPosition {}
 
     /** The first record with this timestamp or a later one, if a reader with this isolation can reach it. */

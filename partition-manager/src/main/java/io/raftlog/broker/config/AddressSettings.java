@@ -12,14 +12,14 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Where a node listens, and which addresses others are told. What is not set follows from the node's address in {@code
+ * Where a node listens, and which addresses it advertises. Unset ones are derived from the node's address in {@code
  * cluster.nodes}.
  *
  * <p>Immutable.
  */
 final class AddressSettings {
     private static final int CLIENT_PORT = 9401;
-    private static final NodeAddress UNKNOWN = new NodeAddress("127.0.0.1", 9501);
+    private static final NodeAddress DEFAULT_RAFT_ADDRESS = new NodeAddress("127.0.0.1", 9501);
 
     private static final String WILDCARD = "0.0.0.0";
     private static final Set<String> WILDCARDS = Set.of(WILDCARD, "::", "0:0:0:0:0:0:0:0");
@@ -30,7 +30,7 @@ final class AddressSettings {
     private final List<RaftMember> founding;
     private final int nodeId;
 
-    /** @param settings valid ones */
+    /** @param settings already validated */
     AddressSettings(Map<String, ConfigSource.Setting> settings, List<RaftMember> founding, int nodeId) {
         this.settings = settings;
         this.founding = founding;
@@ -49,11 +49,11 @@ final class AddressSettings {
     }
 
     /**
-     * What is told of a port for clients; empty: the bound address.
+     * The advertised address of a client listener; empty to advertise the bound address.
      *
-     * @param listen what the port is bound to; 0 is any free port
+     * @param listen the bind address; port 0 is any free port
      */
-    Optional<NodeAddress> advertised(String advertised, String key, NodeAddress listen, String whom)
+    Optional<NodeAddress> advertised(String advertised, String key, NodeAddress listen, String audience)
             throws NodeStartException {
         String own = raftAdvertised().host();
         Optional<NodeAddress> set = address(advertised);
@@ -63,66 +63,65 @@ final class AddressSettings {
                 && !LOOPBACK.matcher(own).matches()) {
             return Optional.of(new NodeAddress(own, listen.port()));
         }
-        requireReachable(set.orElse(listen), advertised, set.isPresent() ? advertised : key, whom);
+        requireReachable(set.orElse(listen), advertised, set.isPresent() ? advertised : key, audience);
         return set;
     }
 
     private NodeAddress raftAdvertised() throws NodeStartException {
         Optional<NodeAddress> set = address(ConfigKeys.RAFT_ADVERTISED);
-        Optional<NodeAddress> founded = founding.stream()
+        Optional<NodeAddress> founder = founding.stream()
                 .filter(member -> member.nodeId() == nodeId)
                 .findFirst()
                 .map(RaftMember::address);
-        if (founded.isEmpty()) {
-            // It joins the cluster.
+        if (founder.isEmpty()) {
+            // This node is not a founder, so it joins the cluster.
             return requireReachable(
-                    set.or(() -> address(ConfigKeys.RAFT_LISTEN)).orElse(UNKNOWN),
+                    set.or(() -> address(ConfigKeys.RAFT_LISTEN)).orElse(DEFAULT_RAFT_ADDRESS),
                     ConfigKeys.RAFT_ADVERTISED,
                     set.isPresent() ? ConfigKeys.RAFT_ADVERTISED : ConfigKeys.RAFT_LISTEN,
                     "other nodes");
         }
-        if (!set.equals(founded) && set.isPresent()) {
+        if (!set.equals(founder) && set.isPresent()) {
             throw broken(
                     place(ConfigKeys.RAFT_ADVERTISED) + set.get() + " is not the address of node " + nodeId + " in "
-                            + ConfigKeys.CLUSTER_NODES + ", " + founded.get(),
+                            + ConfigKeys.CLUSTER_NODES + ", " + founder.get(),
                     "make the two equal, or leave " + ConfigKeys.RAFT_ADVERTISED + " out");
         }
-        return founded.get();
+        return founder.get();
     }
 
     /**
-     * The host to listen on for those that connect to this address. For a name it is every interface: to this machine
-     * its own name often means the loopback interface, and it may get another address.
+     * The bind host for an advertised address. A host name binds all interfaces, because a machine often resolves its own name to loopback, and its IP address may change.
      */
-    private static String bindHost(NodeAddress told) {
-        return NUMERIC.matcher(told.host()).matches()
-                        || LOOPBACK.matcher(told.host()).matches()
-                ? told.host()
+    private static String bindHost(NodeAddress address) {
+        return NUMERIC.matcher(address.host()).matches()
+                        || LOOPBACK.matcher(address.host()).matches()
+                ? address.host()
                 : WILDCARD;
     }
 
     /**
-     * Returns the address that others are told if they can connect to it.
+     * Returns the advertised address, or throws if others cannot connect to it.
      *
-     * @param advertised the key to set if they cannot
-     * @param key the one that the address is from
+     * @param advertised the key that the error advises to set
+     * @param key the key that the address came from
      */
-    private NodeAddress requireReachable(NodeAddress told, String advertised, String key, String whom)
+    private NodeAddress requireReachable(NodeAddress address, String advertised, String key, String audience)
             throws NodeStartException {
         try {
-            if (WILDCARDS.contains(told.host())) {
-                throw new IllegalArgumentException("\"" + told + "\": the wildcard address cannot be connected to");
+            if (WILDCARDS.contains(address.host())) {
+                throw new IllegalArgumentException("\"" + address + "\": the wildcard address cannot be connected to");
             }
-            told.requireDialableHost();
-            if (LOOPBACK.matcher(told.host()).matches() && hasOtherMachines()) {
+            address.requireDialableHost();
+            if (LOOPBACK.matcher(address.host()).matches() && hasOtherMachines()) {
                 throw new IllegalArgumentException(
-                        "\"" + told + "\": on the machines of the other nodes, that is themselves");
+                        "\"" + address + "\": other machines cannot reach a loopback address");
             }
-            return told;
+            return address;
         } catch (IllegalArgumentException e) {
             throw broken(
-                    place(key) + key + " is the address that " + whom + " are told, " + e.getMessage(),
-                    "set " + advertised + " to the host and port that " + whom + " reach");
+                    place(key) + key + " is the address that is advertised to " + audience + ", " + e.getMessage(),
+                    "set " + advertised + " to the host and port that " + audience + " reach");
         }
     }
 

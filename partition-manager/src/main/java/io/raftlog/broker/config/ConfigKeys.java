@@ -12,7 +12,6 @@ import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
 import io.raftlog.metadata.TopicRules;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.Sequences;
-import java.util.Set;
 import org.apache.kafka.common.config.ConfigDef;
 
 /** The keys of a node's configuration: type, default, range and meaning of each. */
@@ -68,19 +67,7 @@ public final class ConfigKeys {
     private static final int KIB = 1024;
     private static final int MIB = 1024 * KIB;
 
-    /** Keys of earlier versions, which no longer have an effect. A file that sets one still works. */
-    static final Set<String> RETIRED = Set.of(
-            "index.interval.bytes",
-            "compaction.memory.bytes",
-            "scrub.max.bytes.per.second",
-            "peer.beat.interval.ms",
-            "group.heartbeat.interval.ms",
-            "metadata.timeout.ms",
-            "shutdown.timeout.ms",
-            "max.in.flight.bytes.per.partition",
-            "max.in.flight.bytes.per.stream");
-
-    /** Those that are defined as internal are for tests and for rare advice. They are not in the reference. */
+    /** Internal keys are for tests and troubleshooting, and are left out of the reference. */
     public static final ConfigDef DEFINITIONS = GroupConfigKeys.addTo(new ConfigDef()
             .define(
                     CLUSTER_ID,
@@ -89,7 +76,7 @@ public final class ConfigKeys {
                     ConfigRules.clusterId(),
                     HIGH,
                     "Name of the cluster, the same on all its nodes and never changed. Nodes of different clusters never"
-                            + " talk to each other.")
+                            + " communicate.")
             .define(
                     NODE_ID,
                     INT,
@@ -128,7 +115,7 @@ public final class ConfigKeys {
                     "",
                     ConfigRules.dialableAddressOrNone(),
                     HIGH,
-                    "Address that clients are told to use for this node. Empty: the same as listen; if that is every"
+                    "Address that is advertised to clients. Empty: the same as listen; if that is every"
                             + " interface, the host that cluster.nodes has for this node.")
             .define(
                     KAFKA_LISTEN,
@@ -144,22 +131,22 @@ public final class ConfigKeys {
                     "",
                     ConfigRules.dialableAddressOrNone(),
                     HIGH,
-                    "Address that Kafka's clients are told to use for this node. Empty: the same as kafka.listen; if that"
+                    "Address that is advertised to Kafka's clients. Empty: the same as kafka.listen; if that"
                             + " is every interface, the host that cluster.nodes has for this node.")
             .define(
                     AUTO_CREATE_TOPICS,
                     BOOLEAN,
                     false,
                     MEDIUM,
-                    "Whether a topic is created when a Kafka client asks for one that does not exist. A typo makes a topic"
-                            + " then.")
+                    "Whether a topic is created when a Kafka client requests one that does not exist. A typo then creates"
+                            + " a topic.")
             .define(
                     HTTP_LISTEN,
                     STRING,
                     "",
                     ConfigRules.listenAddressOrNone(),
                     HIGH,
-                    "Address on which this node answers health checks and serves metrics to Prometheus: 127.0.0.1:9480."
+                    "Address on which this node serves health checks and Prometheus metrics: 127.0.0.1:9480."
                             + " Callers are not authenticated; they can read, and change nothing. Empty: neither.")
             .define(
                     RAFT_LISTEN,
@@ -193,14 +180,14 @@ public final class ConfigKeys {
                     6,
                     between(1, TopicRules.MAX_NEW_PARTITIONS),
                     MEDIUM,
-                    "Number of partitions of a new topic, if its creation does not say.")
+                    "Number of partitions of a new topic, unless the request specifies it.")
             .define(
                     DEFAULT_REPLICATION_FACTOR,
                     INT,
                     3,
                     ConfigRules.replicationFactor(),
                     MEDIUM,
-                    "Replicas of each partition of a new topic, if its creation does not say: 1, 3 or 5. A write is"
+                    "Replicas of each partition of a new topic, unless the request specifies it: 1, 3 or 5. A write is"
                             + " acknowledged by a majority of them.")
             .define(
                     MAX_REPLICAS,
@@ -208,8 +195,8 @@ public final class ConfigKeys {
                     2_000,
                     between(1, 50_000),
                     MEDIUM,
-                    "How many replicas of partitions this node takes; fewer if the limits of its process allow no more."
-                            + " Partitions that no nodes have room for are refused.")
+                    "Maximum number of partition replicas on this node; the limits of its process may lower it."
+                            + " New partitions are refused if the nodes have no capacity for them.")
             .define(
                     SEGMENT_BYTES,
                     INT,
@@ -242,7 +229,7 @@ public final class ConfigKeys {
                     30_000,
                     between(100, 3_600_000),
                     LOW,
-                    "Longest time between two checkpoints of a partition that takes records. After a crash, entries"
+                    "Longest time between two checkpoints of a partition that receives records. After a crash, entries"
                             + " since the last one are applied again.")
             .define(
                     DISK_FREE_MIN_BYTES,
@@ -267,7 +254,7 @@ public final class ConfigKeys {
                     30_000,
                     between(100, 86_400_000),
                     LOW,
-                    "How often this node looks for segments to delete by age or size, and for active segments to"
+                    "How often this node checks for segments to delete by age or size, and for active segments to"
                             + " close by age.")
             .defineInternal(
                     COMPACTION_CHECK_INTERVAL_MS,
@@ -282,7 +269,7 @@ public final class ConfigKeys {
                     128L * MIB,
                     between(MIB, 64L * 1024 * MIB),
                     LOW,
-                    "Most bytes per second that compaction reads and writes, over all partitions of this node.")
+                    "Maximum bytes per second that compaction reads and writes, over all partitions of this node.")
             .define(
                     SCRUB_INTERVAL_MS,
                     LONG,
@@ -306,7 +293,7 @@ public final class ConfigKeys {
                     250_000,
                     between(16_384, 5_000_000),
                     LOW,
-                    "Most producers that a partition remembers; others are refused until idle ones have expired. The default"
+                    "Maximum number of producers whose state a partition keeps; others are refused until idle ones have expired. The default"
                             + " allows 277 new producers a second. Each takes about 250 bytes of heap, on the leader twice that. The"
                             + " same on all nodes.")
             .define(
@@ -323,7 +310,7 @@ public final class ConfigKeys {
                     64L * MIB,
                     between(MIB, 1024L * MIB),
                     LOW,
-                    "Heap for transactional ids, about 300 bytes each, on every node. Beyond it unused ids are forgotten early: the"
+                    "Heap for transactional ids, about 300 bytes each, on every node. Beyond it unused ids expire early: the"
                             + " oldest of those that differ only in numbers, as the ids of one Flink job do. The same on all nodes.")
             .define(
                     TRANSACTION_MAX_TIMEOUT_MS,
@@ -331,9 +318,9 @@ public final class ConfigKeys {
                     3_600_000,
                     between(1, Integer.MAX_VALUE),
                     MEDIUM,
-                    "Longest timeout that a producer may ask for its transactions. Readers of committed records wait that"
-                            + " long behind the transaction of a producer that has died. The default is what Flink's sink asks"
-                            + " for. The same on all nodes.")
+                    "Maximum transaction timeout that a producer may request. Readers of committed records wait that"
+                            + " long behind the transaction of a producer that has died. The default is what Flink's sink"
+                            + " requests. The same on all nodes.")
             .define(
                     ELECTION_TIMEOUT_MS,
                     INT,
@@ -350,7 +337,7 @@ public final class ConfigKeys {
                     600,
                     between(100, 60_000),
                     MEDIUM,
-                    "A node without a heartbeat for this long is suspected. If no other node hears it either, its"
+                    "A node without a heartbeat for this long is suspected. If no other node receives its heartbeats either, its"
                             + " partitions get new leaders. If it is too"
                             + " short for the machine, leaders change under load. A node whose process ended is"
                             + " replaced at once.")
@@ -369,7 +356,7 @@ public final class ConfigKeys {
                     0,
                     between(0, 1_000_000),
                     LOW,
-                    "Most consumer groups in the cluster, including those that only have committed offsets. 0: one"
+                    "Maximum number of consumer groups in the cluster, including those that only have committed offsets. 0: one"
                             + " for each 8 KiB of the node's heap, up to a million. At the limit, groups that are"
                             + " older than offsets.retention.minutes make room; if there are none, new groups are"
                             + " refused. The value of the group coordinator's node counts.")
@@ -379,14 +366,14 @@ public final class ConfigKeys {
                     100_000,
                     between(1, 1_000_000),
                     LOW,
-                    "Most members of a consumer group. The same on all nodes.")
+                    "Maximum number of members of a consumer group. The same on all nodes.")
             .define(
                     GROUP_MAX_OFFSETS,
                     INT,
                     0,
                     between(0, 10_000_000),
                     LOW,
-                    "Most committed offsets in the cluster, one for each partition that a group reads. 0: one for"
+                    "Maximum number of committed offsets in the cluster, one for each partition that a group reads. 0: one for"
                             + " each 2 KiB of the node's heap, up to two million. At the limit, groups that are older"
                             + " than offsets.retention.minutes make room; if there are none, the first offset for a"
                             + " further partition is refused. All offsets are in the memory of every founding node,"
@@ -414,7 +401,7 @@ public final class ConfigKeys {
                     0,
                     between(0, Integer.MAX_VALUE),
                     MEDIUM,
-                    "Most connections of Kafka clients; further ones are closed at once. 0: half of the process' limit of"
+                    "Maximum number of connections of Kafka clients; further ones are closed at once. 0: half of the process' limit of"
                             + " open files, and at most one for each 16 KiB of heap.")
             .define(
                     MAX_CONNECTIONS_PER_IP,
@@ -422,14 +409,14 @@ public final class ConfigKeys {
                     Integer.MAX_VALUE,
                     between(1, Integer.MAX_VALUE),
                     MEDIUM,
-                    "Most connections of Kafka clients from one address. All clients behind a proxy or NAT have the same.")
+                    "Maximum number of connections of Kafka clients from one address. All clients behind a proxy or NAT have the same.")
             .define(
                     CONNECTIONS_MAX_IDLE_MS,
                     LONG,
                     600_000L,
                     between(1_000, Long.MAX_VALUE),
                     LOW,
-                    "After how long without a request the connection of a Kafka client is closed.")
+                    "Idle time after which the connection of a Kafka client is closed.")
             .define(
                     SOCKET_REQUEST_MAX_BYTES,
                     INT,
@@ -444,7 +431,7 @@ public final class ConfigKeys {
                     64L * MIB,
                     between(RecordBatch.DEFAULT_MAX_BYTES, 64L * 1024 * MIB),
                     MEDIUM,
-                    "Most bytes that this node has received and not yet answered, on each of its ports for clients."
+                    "Maximum bytes of requests in flight, on each of its ports for clients."
                             + " Beyond it raftlog's producers get BUSY and pause, and requests of Kafka clients are read"
                             + " later.")
             .define(
@@ -453,7 +440,7 @@ public final class ConfigKeys {
                     8 * MIB,
                     between(RecordBatch.DEFAULT_MAX_BYTES, 256 * MIB),
                     LOW,
-                    "Most bytes of records in one fetch response, whatever the request asks for. At most"
+                    "Maximum bytes of records in one fetch response, even if the request allows more. At most"
                             + " fetch.memory.bytes.")
             .define(
                     FETCH_MEMORY_BYTES,
@@ -461,15 +448,15 @@ public final class ConfigKeys {
                     64L * MIB,
                     between(8L * MIB, 64L * 1024 * MIB),
                     LOW,
-                    "Most bytes of all fetch responses that are being sent. Beyond it fetches get BUSY and are tried"
-                            + " again. Kafka clients get records from the files and need none.")
+                    "Maximum bytes of all fetch responses that are being sent. Beyond it fetches get BUSY and are"
+                            + " retried. Kafka clients get records from the files and need none.")
             .define(
                     SEED_MAX_BYTES_PER_SECOND,
                     LONG,
                     256L * MIB,
                     between(MIB, 64L * 1024 * MIB),
                     LOW,
-                    "Most bytes per second of replica files that this node sends to other nodes, all together. Less"
+                    "Maximum bytes per second of replica files that this node sends to other nodes, all together. Less"
                             + " leaves more of disk and network to clients."));
 
     private ConfigKeys() {}

@@ -2,11 +2,12 @@ package io.raftlog.broker.config;
 
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 
-/** Validators of configuration values. Each has its rule as text, for the reference and for the refusal. */
+/** Validators of configuration values. Each describes its rule in text, for the reference and for errors. */
 final class ConfigRules {
     private static final Pattern CLUSTER_ID = Pattern.compile("[a-zA-Z0-9._-]{1,64}");
 
@@ -70,18 +71,14 @@ final class ConfigRules {
         });
     }
 
-    private interface Check {
-        void check(String value);
-    }
-
-    private static ConfigDef.Validator rule(String rule, Check check) {
+    private static ConfigDef.Validator rule(String rule, Consumer<String> check) {
         return ConfigDef.LambdaValidator.with(
                 (name, value) -> {
                     if (value == null) {
                         return;
                     }
                     try {
-                        check.check(value.toString());
+                        check.accept(value.toString());
                     } catch (IllegalArgumentException e) {
                         throw new ConfigException(name, value, e.getMessage() + "; expected " + rule);
                     }

@@ -15,8 +15,6 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The configuration values that were set for a node, unparsed, each with its source. A later source wins: file, then
@@ -25,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * <p>Confined to the thread that starts the node.
  */
 final class ConfigSource {
-    private static final Logger LOG = LoggerFactory.getLogger(ConfigSource.class);
     private static final String ENVIRONMENT_PREFIX = "RAFTLOG_";
+    private static final Pattern CONTINUED = Pattern.compile("(?<!\\\\)(\\\\\\\\)*\\\\$");
 
     /** @param place for messages: {@code node.properties:7}, {@code RAFTLOG_NODE_ID}, {@code --set} */
     record Setting(String value, String place) {}
@@ -81,9 +79,7 @@ final class ConfigSource {
                     .substring(ENVIRONMENT_PREFIX.length())
                     .toLowerCase(Locale.ROOT)
                     .replace('_', '.');
-            if (known.contains(key)
-                    || ConfigKeys.RETIRED.contains(key)
-                    || !DidYouMean.closest(key, known).isEmpty()) {
+            if (known.contains(key) || !DidYouMean.closest(key, known).isEmpty()) {
                 add(key, new Setting(variable.getValue(), variable.getKey()));
             }
         }
@@ -96,10 +92,6 @@ final class ConfigSource {
     }
 
     private void add(String key, Setting setting) throws NodeStartException {
-        if (ConfigKeys.RETIRED.contains(key)) {
-            LOG.warn("{}: {} has no effect any more; remove it", setting.place(), key);
-            return;
-        }
         if (!known.contains(key)) {
             List<String> close = DidYouMean.closest(key, known);
             throw broken(
@@ -126,8 +118,6 @@ final class ConfigSource {
                 .findFirst()
                 .map(key -> Map.entry(key, parsed.getProperty(key).strip()));
     }
-
-    private static final Pattern CONTINUED = Pattern.compile("(?<!\\\\)(\\\\\\\\)*\\\\$");
 
     static NodeStartException broken(String message, String hint) {
         return new NodeStartException(ErrorCode.CONFIG_BROKEN, message, hint);

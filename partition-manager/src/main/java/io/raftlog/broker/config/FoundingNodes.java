@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 
 /** The notation of {@code cluster.nodes}: {@code 1@host:port,2@host:port}. */
 public final class FoundingNodes {
-    private static final int MOST = 5;
+    private static final int MAX_NODES = 5;
 
     private FoundingNodes() {}
 
@@ -19,10 +19,10 @@ public final class FoundingNodes {
         for (String part : text.split(",", -1)) {
             members.add(parseOne(part.strip()));
         }
-        if (members.size() > MOST) {
-            throw new IllegalArgumentException(members.size() + " nodes are more than " + MOST);
+        if (members.size() > MAX_NODES) {
+            throw new IllegalArgumentException(members.size() + " nodes are more than " + MAX_NODES);
         }
-        refuseTwice(members);
+        requireDistinct(members);
         members.sort(Comparator.comparingInt(RaftMember::nodeId));
         return List.copyOf(members);
     }
@@ -51,7 +51,7 @@ public final class FoundingNodes {
         return new RaftMember(nodeId, NodeAddress.parse(part.substring(at + 1)).requireDialable());
     }
 
-    private static void refuseTwice(List<RaftMember> members) {
+    private static void requireDistinct(List<RaftMember> members) {
         for (int i = 0; i < members.size(); i++) {
             for (RaftMember other : members.subList(i + 1, members.size())) {
                 if (members.get(i).nodeId() == other.nodeId()) {

@@ -6,7 +6,7 @@ import static org.apache.kafka.common.config.ConfigDef.Type.INT;
 
 import org.apache.kafka.common.config.ConfigDef;
 
-/** The node's settings for groups of Kafka clients. They have Kafka's names, and go to its coordinator as they are. */
+/** The node's settings for groups of Kafka clients. They have Kafka's names, and are passed to its coordinator unchanged. */
 final class GroupConfigKeys {
     static final ConfigDef DEFINITIONS = new ConfigDef()
             .define(
@@ -15,14 +15,14 @@ final class GroupConfigKeys {
                     6_000,
                     atLeast(1),
                     LOW,
-                    "Shortest session.timeout.ms that a Kafka client of the classic group protocol may ask for.")
+                    "Shortest session.timeout.ms that a Kafka client of the classic group protocol may request.")
             .define(
                     "group.max.session.timeout.ms",
                     INT,
                     1_800_000,
                     atLeast(1),
                     LOW,
-                    "Longest session.timeout.ms that a Kafka client of the classic group protocol may ask for.")
+                    "Longest session.timeout.ms that a Kafka client of the classic group protocol may request.")
             .define(
                     "group.initial.rebalance.delay.ms",
                     INT,
@@ -50,10 +50,10 @@ final class GroupConfigKeys {
     /** A default for all groups, and the bounds for a single group's setting. The lower bound is the default. */
     private static void defineWithBounds(String protocol, String suffix, int value, int max, String meaning) {
         String prefix = "group." + protocol + ".";
-        String ofGroup = protocol + "." + suffix;
+        String groupKey = protocol + "." + suffix;
         String doc = "The " + meaning + " of Kafka clients with group.protocol=" + protocol
-                + ", unless their group sets " + ofGroup + ".";
-        String bound = " value of " + prefix + suffix + ", and of a group's " + ofGroup + ".";
+                + ", unless their group sets " + groupKey + ".";
+        String bound = " value of " + prefix + suffix + ", and of a group's " + groupKey + ".";
         DEFINITIONS
                 .define(prefix + suffix, INT, value, atLeast(1), LOW, doc)
                 .define(prefix + "min." + suffix, INT, value, atLeast(1), LOW, "Lowest" + bound)

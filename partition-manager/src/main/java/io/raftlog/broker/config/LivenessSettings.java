@@ -7,7 +7,7 @@ import java.time.Duration;
  *
  * <p>Immutable.
  *
- * @param heartbeatInterval between two heartbeats
+ * @param heartbeatInterval the time between two heartbeats
  * @param suspectAfter a node without a heartbeat for this long is suspected
  */
 public record LivenessSettings(Duration heartbeatInterval, Duration suspectAfter) {
@@ -16,17 +16,18 @@ public record LivenessSettings(Duration heartbeatInterval, Duration suspectAfter
 
     /** Raft entries of a dead leader may still be in the receive buffers when its connection has closed. */
     private static final long SETTLE_MS = 20;
-    /** More than an election takes. */
-    private static final long PATIENCE_MS = 400;
+    /** Longer than a typical election. */
+    private static final long ELECTION_TIMEOUT_MS = 400;
 
-    private static final long ASK_AGAIN_MS = 50;
+    private static final long PRE_VOTE_BACKOFF_MS = 50;
 
-    private static final Duration HEARTBEATS = Duration.ofMillis(100);
+    private static final Duration MAX_HEARTBEAT_INTERVAL = Duration.ofMillis(100);
 
-    /** Ten heartbeats a second, or more if that is less than two in the given time. */
+    /** Settings with ten heartbeats a second, and at least two within {@code suspectAfter}. */
     public static LivenessSettings of(Duration suspectAfter) {
         Duration half = suspectAfter.dividedBy(2);
-        return new LivenessSettings(half.compareTo(HEARTBEATS) < 0 ? half : HEARTBEATS, suspectAfter);
+        return new LivenessSettings(
+                half.compareTo(MAX_HEARTBEAT_INTERVAL) < 0 ? half : MAX_HEARTBEAT_INTERVAL, suspectAfter);
     }
 
     public LivenessSettings {
@@ -41,7 +42,7 @@ public record LivenessSettings(Duration heartbeatInterval, Duration suspectAfter
     }
 
     /** How long a broken stream may take to be opened again. */
-    public long redialMs() {
+    public long reconnectTimeoutMs() {
         return 2 * heartbeatInterval.toMillis();
     }
 
@@ -52,10 +53,10 @@ public record LivenessSettings(Duration heartbeatInterval, Duration suspectAfter
 
     /** How long to wait for an election, of this node or of a better candidate, before trying again. */
     public long electionTimeoutMs() {
-        return PATIENCE_MS;
+        return ELECTION_TIMEOUT_MS;
     }
 
-    public long askAgainMs() {
-        return ASK_AGAIN_MS;
+    public long preVoteBackoffMs() {
+        return PRE_VOTE_BACKOFF_MS;
     }
 }

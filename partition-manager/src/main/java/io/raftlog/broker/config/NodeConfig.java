@@ -41,7 +41,7 @@ public record NodeConfig(
         TopicDefaults topicDefaults,
         Storage storage,
         Disk disk,
-        Upkeep upkeep,
+        Maintenance maintenance,
         Timing timing,
         Limits limits,
         TransactionLimits transactions,
@@ -50,7 +50,7 @@ public record NodeConfig(
 
     /**
      * @param listen for clients; the port may be 0
-     * @param advertised what clients are told; empty: the bound address
+     * @param advertised the address advertised to clients; empty: the bound address
      * @param routes addresses that replace those of other nodes
      */
     public record Addresses(
@@ -64,8 +64,8 @@ public record NodeConfig(
      * The port for Kafka clients.
      *
      * @param listen its port may be 0
-     * @param advertised what clients are told; empty: the bound address
-     * @param createsTopics whether a topic is created when a client asks for one that does not exist
+     * @param advertised the address advertised to clients; empty: the bound address
+     * @param createsTopics whether a topic is created when a client requests one that does not exist
      */
     public record KafkaFront(
             NodeAddress listen,
@@ -83,28 +83,29 @@ public record NodeConfig(
 
     public record TopicDefaults(int partitions, int replicationFactor) {}
 
-    /** @param maxReplicas how many replicas of partitions the node takes */
+    /** @param maxReplicas the maximum number of partition replicas on the node */
     public record Storage(int segmentBytes, int maxReplicas, RaftLogPolicy raftLog) {}
 
     /** @param freeMinBytes 0: depends on the size of the disk */
     public record Disk(long freeMinBytes, long ballastBytes) {}
+
     /**
-     * @param retentionInterval how often old segments are looked for
+     * @param retentionInterval how often retention runs
      * @param compactionInterval how long compaction waits when no partition needs it
      * @param scrubInterval how often a replica is read again; zero: never
-     * @param producerSilence after which a partition forgets a producer
+     * @param producerIdExpiration the idle time after which a partition drops a producer's state
      */
-    public record Upkeep(
+    public record Maintenance(
             Duration retentionInterval,
             Duration compactionInterval,
             long compactionBytesPerSecond,
             Duration scrubInterval,
-            Duration producerSilence) {}
+            Duration producerIdExpiration) {}
 
     public record Timing(Duration election, LivenessSettings liveness, Duration leaderBalance, GroupSettings groups) {}
 
     /**
-     * @param inFlightBytes received from producers and not yet answered, over all partitions
+     * @param inFlightBytes of produce requests in flight, over all partitions
      * @param fetchBytes in one fetch response
      * @param fetchMemoryBytes in all fetch responses that are being sent
      * @param seedBytesPerSecond sent to other nodes for their replicas
@@ -155,18 +156,13 @@ public record NodeConfig(
     }
 
     private static NodeConfig parse(Map<String, ConfigSource.Setting> settings) throws NodeStartException {
-        Map<String, Object> raw = new LinkedHashMap<>();
         Map<String, String> set = new LinkedHashMap<>();
-        settings.forEach((key, setting) -> {
-            raw.put(key, setting.value());
-            set.put(key, setting.value() + " (" + setting.place() + ")");
-        });
-        return new Parsed(settings, values(raw, settings)).config(set);
+        settings.forEach((key, setting) -> set.put(key, setting.value() + " (" + setting.place() + ")"));
+        return new Parsed(settings, values(settings)).config(set);
     }
 
     /** Parses the keys one by one, so that a refusal can name the source of the invalid one. */
-    private static Map<String, Object> values(Map<String, Object> raw, Map<String, ConfigSource.Setting> settings)
-            throws NodeStartException {
+    private static Map<String, Object> values(Map<String, ConfigSource.Setting> settings) throws NodeStartException {
         Map<String, Object> values = new LinkedHashMap<>();
         for (ConfigDef.ConfigKey key : ConfigKeys.DEFINITIONS.configKeys().values()) {
             ConfigSource.Setting setting = settings.get(key.name);
@@ -177,7 +173,7 @@ public record NodeConfig(
             }
             try {
                 ConfigDef one = new ConfigDef().define(key);
-                values.putAll(one.parse(setting == null ? Map.of() : Map.of(key.name, raw.get(key.name))));
+                values.putAll(one.parse(setting == null ? Map.of() : Map.of(key.name, setting.value())));
             } catch (ConfigException e) {
                 throw broken(
                         (setting == null ? "" : setting.place() + ": ") + e.getMessage(),
@@ -207,31 +203,31 @@ public record NodeConfig(
                             number(ConfigKeys.MAX_REPLICAS),
                             new RaftLogPolicy(
                                     number(ConfigKeys.RAFT_LOG_SEGMENT_BYTES),
-                                    Duration.ofMillis(number(ConfigKeys.CHECKPOINT_INTERVAL_MS)),
+                                    millis(ConfigKeys.CHECKPOINT_INTERVAL_MS),
                                     longNumber(ConfigKeys.RAFT_LOG_LAG_BYTES))),
                     new Disk(longNumber(ConfigKeys.DISK_FREE_MIN_BYTES), longNumber(ConfigKeys.DISK_BALLAST_BYTES)),
-                    new Upkeep(
-                            Duration.ofMillis(number(ConfigKeys.RETENTION_CHECK_INTERVAL_MS)),
-                            Duration.ofMillis(number(ConfigKeys.COMPACTION_CHECK_INTERVAL_MS)),
+                    new Maintenance(
+                            millis(ConfigKeys.RETENTION_CHECK_INTERVAL_MS),
+                            millis(ConfigKeys.COMPACTION_CHECK_INTERVAL_MS),
                             longNumber(ConfigKeys.COMPACTION_MAX_BYTES_PER_SECOND),
-                            Duration.ofMillis(longNumber(ConfigKeys.SCRUB_INTERVAL_MS)),
-                            Duration.ofMillis(longNumber(ConfigKeys.PRODUCER_ID_EXPIRATION_MS))),
+                            millis(ConfigKeys.SCRUB_INTERVAL_MS),
+                            millis(ConfigKeys.PRODUCER_ID_EXPIRATION_MS)),
                     new Timing(
-                            Duration.ofMillis(number(ConfigKeys.ELECTION_TIMEOUT_MS)),
-                            LivenessSettings.of(Duration.ofMillis(number(ConfigKeys.PEER_SILENCE_MS))),
-                            Duration.ofMillis(number(ConfigKeys.LEADER_BALANCE_INTERVAL_MS)),
+                            millis(ConfigKeys.ELECTION_TIMEOUT_MS),
+                            LivenessSettings.of(millis(ConfigKeys.PEER_SILENCE_MS)),
+                            millis(ConfigKeys.LEADER_BALANCE_INTERVAL_MS),
                             groups()),
                     limits(),
                     new TransactionLimits(
-                            Duration.ofMillis(number(ConfigKeys.TRANSACTION_MAX_TIMEOUT_MS)),
-                            Duration.ofMillis(number(ConfigKeys.TRANSACTIONAL_ID_EXPIRATION_MS)),
+                            millis(ConfigKeys.TRANSACTION_MAX_TIMEOUT_MS),
+                            millis(ConfigKeys.TRANSACTIONAL_ID_EXPIRATION_MS),
                             longNumber(ConfigKeys.TRANSACTIONAL_IDS_MAX_BYTES)),
                     values,
                     set);
         }
 
         private GroupSettings groups() throws NodeStartException {
-            Duration sessionTimeout = Duration.ofMillis(number(ConfigKeys.GROUP_SESSION_TIMEOUT_MS));
+            Duration sessionTimeout = millis(ConfigKeys.GROUP_SESSION_TIMEOUT_MS);
             Set<String> kafkaKeys = GroupConfigKeys.DEFINITIONS.names();
             var groups = new GroupSettings(
                     sessionTimeout.dividedBy(10),
@@ -265,7 +261,7 @@ public record NodeConfig(
             long memory = longNumber(ConfigKeys.FETCH_MEMORY_BYTES);
             if (fetch > memory) {
                 throw broken(
-                        place(ConfigKeys.FETCH_MAX_BYTES, ConfigKeys.FETCH_MEMORY_BYTES) + "an answer of "
+                        place(ConfigKeys.FETCH_MAX_BYTES, ConfigKeys.FETCH_MEMORY_BYTES) + "a response of "
                                 + ConfigKeys.FETCH_MAX_BYTES + ", " + fetch + " bytes, would never fit into "
                                 + ConfigKeys.FETCH_MEMORY_BYTES + ", " + memory,
                         "raise " + ConfigKeys.FETCH_MEMORY_BYTES + " or lower " + ConfigKeys.FETCH_MAX_BYTES);
@@ -298,7 +294,7 @@ public record NodeConfig(
                     new KafkaConnections(
                             number(ConfigKeys.MAX_CONNECTIONS),
                             number(ConfigKeys.MAX_CONNECTIONS_PER_IP),
-                            Duration.ofMillis(longNumber(ConfigKeys.CONNECTIONS_MAX_IDLE_MS)),
+                            millis(ConfigKeys.CONNECTIONS_MAX_IDLE_MS),
                             number(ConfigKeys.SOCKET_REQUEST_MAX_BYTES))));
         }
 
@@ -326,6 +322,10 @@ public record NodeConfig(
 
         private int number(String key) {
             return (Integer) value(key);
+        }
+
+        private Duration millis(String key) {
+            return Duration.ofMillis(((Number) value(key)).longValue());
         }
 
         private long longNumber(String key) {

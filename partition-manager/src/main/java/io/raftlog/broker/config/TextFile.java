@@ -12,10 +12,10 @@ import java.nio.charset.CoderResult;
 import java.nio.charset.CodingErrorAction;
 import java.nio.file.Path;
 
-/** Reads small UTF-8 text files that people write or look at. */
+/** Reads small UTF-8 text files that operators write or read. */
 public final class TextFile {
     /** A longer file cannot be a configuration. */
-    static final int MOST_BYTES = 1 << 20;
+    static final int MAX_BYTES = 1 << 20;
 
     private TextFile() {}
 
@@ -25,7 +25,7 @@ public final class TextFile {
      * @throws CorruptLogException if it is too long, or not UTF-8, with the position of the first invalid byte
      */
     public static String read(Path file) throws IOException {
-        ByteBuffer bytes = ByteBuffer.wrap(SmallFile.read(file, MOST_BYTES));
+        ByteBuffer bytes = ByteBuffer.wrap(SmallFile.read(file, MAX_BYTES));
         CharBuffer text = CharBuffer.allocate(bytes.remaining());
         CharsetDecoder decoder = UTF_8.newDecoder()
                 .onMalformedInput(CodingErrorAction.REPORT)

@@ -3,10 +3,10 @@ package io.raftlog.broker.config;
 import java.time.Duration;
 
 /**
- * What a node allows transactional producers.
+ * The limits for transactional producers.
  *
- * @param maxTimeout the longest that a producer may ask for, inclusive
- * @param idExpiration after which an unused transactional id is forgotten
- * @param maxIdBytes of memory for all transactional ids, beyond which unused ones are forgotten earlier
+ * @param maxTimeout the maximum transaction timeout, inclusive
+ * @param idExpiration the time after which an unused transactional id expires
+ * @param maxIdBytes the memory for all transactional ids, beyond which unused ones expire early
  */
 public record TransactionLimits(Duration maxTimeout, Duration idExpiration, long maxIdBytes) {}

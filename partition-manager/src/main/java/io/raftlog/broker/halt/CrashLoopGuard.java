@@ -13,11 +13,11 @@ import java.util.Optional;
  * each time its groups would need elections. If it halted because it could not apply an entry, once is enough: the
  * entry is still in the log.
  *
- * <p>A full disk does not count. It can be checked directly, see {@code DiskSpaceGuard}.
+ * <p>A full disk does not count. The free space is checked directly, see {@code DiskSpaceGuard}.
  */
 public final class CrashLoopGuard {
-    static final int HALTS = 3;
-    static final Duration WITHIN = Duration.ofMinutes(10);
+    static final int MAX_HALTS = 3;
+    static final Duration WINDOW = Duration.ofMinutes(10);
 
     private CrashLoopGuard() {}
 
@@ -28,7 +28,7 @@ public final class CrashLoopGuard {
 
     static Optional<Refusal> refusal(List<HaltNote> notes, Path file) {
         if (notes.isEmpty() || notes.get(notes.size() - 1).newestLevel() < Format.NEWEST_LEVEL) {
-            // An older version halted. This one may understand what that one did not.
+            // The halt was that of an older version, and the upgrade may have fixed its cause.
             return Optional.empty();
         }
         HaltNote latest = notes.get(notes.size() - 1);
@@ -38,22 +38,22 @@ public final class CrashLoopGuard {
         if (latest.code() == ErrorCode.ENTRY_INAPPLICABLE) {
             return Optional.of(inapplicable(latest, file));
         }
-        if (notes.size() < HALTS) {
+        if (notes.size() < MAX_HALTS) {
             return Optional.empty();
         }
-        List<HaltNote> lately = notes.subList(notes.size() - HALTS, notes.size());
-        HaltNote first = lately.get(0);
-        HaltNote last = lately.get(HALTS - 1);
-        boolean oneReason = lately.stream().allMatch(note -> note.signature().equals(last.signature()));
+        List<HaltNote> recent = notes.subList(notes.size() - MAX_HALTS, notes.size());
+        HaltNote first = recent.get(0);
+        HaltNote last = recent.get(MAX_HALTS - 1);
+        boolean sameReason = recent.stream().allMatch(note -> note.signature().equals(last.signature()));
         // Negative if the clock was set back in between. Then the halts count as far apart.
         Duration apart = Duration.between(first.at(), last.at());
-        boolean quickly = !apart.isNegative() && apart.compareTo(WITHIN) <= 0;
-        if (!oneReason || !quickly || last.code() == ErrorCode.STORAGE_FULL) {
+        boolean withinWindow = !apart.isNegative() && apart.compareTo(WINDOW) <= 0;
+        if (!sameReason || !withinWindow || last.code() == ErrorCode.STORAGE_FULL) {
             return Optional.empty();
         }
         return Optional.of(new Refusal(
                 ErrorCode.STOPPED_REPEATEDLY,
-                "node " + last.nodeId() + " has stopped itself " + HALTS + " times within "
+                "node " + last.nodeId() + " has stopped itself " + MAX_HALTS + " times within "
                         + Math.max(1, apart.toMinutes()) + " min, each time since: "
                         + last.reason() + ": " + last.cause(),
                 last.hint() + "\nonce that is repaired, allow it to start:  rm " + file));

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *     {@link ErrorCode#VERSION_TOO_OLD}, {@link ErrorCode#ENTRY_INAPPLICABLE} or {@link ErrorCode#INTERNAL}
  * @param reason what could not be done
  * @param cause the exception, with its own causes
- * @param newestLevel the highest cluster level of the version that halted; 0 if it knew no levels
+ * @param newestLevel the highest cluster level of the version that halted
  */
 public record HaltNote(
         long number,
@@ -40,7 +40,7 @@ public record HaltNote(
         String reason,
         String cause,
         int newestLevel) {
-    /** In UTF-8, so that a slot has room for two of them. */
+    /** The limit for the reason and for the cause, in UTF-8. A slot has room for both. */
     static final int MAX_TEXT_BYTES = 1_800;
 
     /** What to do if a process has reached its limit of open files. */
@@ -68,7 +68,7 @@ public record HaltNote(
     }
 
     private static ErrorCode codeOf(Throwable failure) {
-        if (chain(failure).stream().anyMatch(HaltNote::meansFull)) {
+        if (chain(failure).stream().anyMatch(HaltNote::isDiskFull)) {
             return ErrorCode.STORAGE_FULL;
         }
         if (chain(failure).stream().anyMatch(HaltNote::meansTooManyFiles)) {
@@ -86,18 +86,18 @@ public record HaltNote(
                 : ErrorCode.INTERNAL;
     }
 
-    private static boolean meansFull(Throwable failure) {
-        return tells(failure, "No space left on device") || tells(failure, "Disk quota exceeded");
+    private static boolean isDiskFull(Throwable failure) {
+        return messageContains(failure, "No space left on device") || messageContains(failure, "Disk quota exceeded");
     }
 
     /** Whether this process, or the whole machine, has reached its limit of open files. */
     public static boolean meansTooManyFiles(Throwable failure) {
-        return tells(failure, "Too many open files");
+        return messageContains(failure, "Too many open files");
     }
 
-    private static boolean tells(Throwable failure, String what) {
-        String told = failure instanceof FileSystemException file ? file.getReason() : failure.getMessage();
-        return told != null && told.contains(what);
+    private static boolean messageContains(Throwable failure, String what) {
+        String message = failure instanceof FileSystemException file ? file.getReason() : failure.getMessage();
+        return message != null && message.contains(what);
     }
 
     /** The exception and its causes; these may form a cycle. */
@@ -150,7 +150,7 @@ public record HaltNote(
             case STORAGE_FAILED -> "check its disk (dmesg, smartctl); start it again once that is sound";
             case VERSION_TOO_OLD -> "install the version that the other nodes run, then start it again";
             case ENTRY_INAPPLICABLE ->
-                "every replica has this entry: keep the data directories of all nodes as they are, and tell the authors";
+                "every replica has this entry: keep the data directories of all nodes as they are, and report it";
             default -> "start it again; if it stops again, keep its log and report it";
         };
     }

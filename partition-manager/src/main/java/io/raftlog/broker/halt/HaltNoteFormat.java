@@ -12,8 +12,7 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * A note as text: a line that says what it is and in which version, a line for each field, and the checksum of the lines
- * before.
+ * The text format of a halt note: a header with the version, a line for each field, and a checksum of the preceding lines.
  *
  * <pre>
  *   raftlog-halted 1
@@ -77,7 +76,7 @@ final class HaltNoteFormat {
                             .orElse(ErrorCode.INTERNAL),
                     fields.getOrDefault("reason", ""),
                     fields.getOrDefault("cause", ""),
-                    Integer.parseInt(fields.getOrDefault("level", "0"))));
+                    Integer.parseInt(fields.getOrDefault("level", ""))));
         } catch (IllegalArgumentException | DateTimeParseException e) {
             return Optional.empty();
         }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HaltNotes {
     static final String FILE = "halted";
-    /** How many are kept. */
+    /** The number of notes that are kept. */
     static final int SLOTS = 4;
 
     static final int SLOT_BYTES = 4096;
@@ -70,7 +70,7 @@ public final class HaltNotes {
         try (InputStream in = Files.newInputStream(dataDirectory.resolve(FILE))) {
             bytes = in.readNBytes(SLOTS * SLOT_BYTES);
         } catch (IOException e) {
-            // Without a readable file, only the node's log tells why it halted.
+            // Without a readable file, only the node's log shows why it halted.
             return List.of();
         }
         List<HaltNote> notes = new ArrayList<>();
@@ -81,17 +81,17 @@ public final class HaltNotes {
         return notes;
     }
 
-    /** What an operator does after the repair, while the node is stopped: it may start again. */
+    /** Deletes the notes of a stopped node, so that the crash loop guard lets it start again. */
     public static void forget(Path dataDirectory) throws IOException {
         Files.deleteIfExists(dataDirectory.resolve(FILE));
     }
 
-    /** The oldest first. */
+    /** All notes, the oldest first. */
     public List<HaltNote> all() {
         return in(directory());
     }
 
-    /** The last one. */
+    /** The latest note. */
     public Optional<HaltNote> last() {
         List<HaltNote> notes = all();
         return notes.isEmpty() ? Optional.empty() : Optional.of(notes.get(notes.size() - 1));

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class NotedHalt implements FailStop {
     private static final Logger LOG = LoggerFactory.getLogger(NotedHalt.class);
-    private static final long LAST_WORDS_MS = 2_000;
+    private static final long RECORD_TIMEOUT_MS = 2_000;
 
     private final HaltNotes notes;
     private final AtomicBoolean halting = new AtomicBoolean();
@@ -38,11 +38,11 @@ public final class NotedHalt implements FailStop {
     public void halt(@Nullable UUID group, String reason, Throwable cause) {
         try {
             if (halting.compareAndSet(false, true)) {
-                Thread lastWords = DaemonThreads.start("raftlog-halt", () -> tell(group, reason, cause));
-                lastWords.join(LAST_WORDS_MS);
+                Thread recorder = DaemonThreads.start("raftlog-halt", () -> record(group, reason, cause));
+                recorder.join(RECORD_TIMEOUT_MS);
             } else {
                 // The thread that was first is recording its reason, and will halt the process.
-                TimeUnit.MILLISECONDS.sleep(2 * LAST_WORDS_MS);
+                TimeUnit.MILLISECONDS.sleep(2 * RECORD_TIMEOUT_MS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -51,7 +51,7 @@ public final class NotedHalt implements FailStop {
         }
     }
 
-    private void tell(@Nullable UUID group, String reason, Throwable cause) {
+    private void record(@Nullable UUID group, String reason, Throwable cause) {
         System.err.println("raftlog: this node stops: " + reason + ": " + cause);
         try {
             HaltNote note = notes.write(group, reason, cause);

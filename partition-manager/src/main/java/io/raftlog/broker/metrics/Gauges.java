@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Gauges that are looked up for each scrape. Each call replaces all values of a gauge: what has gone is no longer shown.
+ * Gauges that are computed for each scrape. Each call replaces all series of a gauge, so stale ones disappear.
  *
  * <p>Confined to one scrape at a time.
  */

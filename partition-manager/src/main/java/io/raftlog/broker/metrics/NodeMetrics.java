@@ -26,12 +26,12 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Counts what passes through a node, and keeps all its metrics. None has a label for the partition: a node has thousands.
+ * The metrics registry of a node, and its traffic counters. No metric has a partition label, because a node has thousands of partitions.
  *
  * <p>Thread-safe.
  */
 public final class NodeMetrics implements NodeMeter, AutoCloseable {
-    /** Upper ends of the buckets: from an SSD's fsync to a disk that hangs. */
+    /** The upper bounds of the histogram buckets, from the fsync of an SSD to a stalled disk. */
     private static final Duration[] BUCKETS = Stream.of(
                     0.5, 1.0, 2.0, 5.0, 10.0, 20.0, 50.0, 100.0, 200.0, 500.0, 1_000.0, 5_000.0)
             .map(ms -> Duration.ofNanos(Math.round(ms * 1_000_000)))
@@ -40,7 +40,7 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
     /** The counters of one topic. */
     private record Traffic(Counter producedBytes, Counter producedRecords, Counter fetchedBytes) {}
 
-    private record Answered(String method, String code) {}
+    private record RequestKey(String method, String code) {}
 
     private final LatestMetadata images;
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -48,15 +48,15 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
     private final Timer appends;
     private final Timer forces;
     private final Map<String, Traffic> topics = new ConcurrentHashMap<>();
-    private final Map<Answered, Counter> answers = new ConcurrentHashMap<>();
+    private final Map<RequestKey, Counter> requests = new ConcurrentHashMap<>();
     /** Whether a partition's former leader is suspected. */
-    private volatile Predicate<PartitionId> lostLeader = partition -> false;
+    private volatile Predicate<PartitionId> leaderSuspected = partition -> false;
 
     /** @param images for the names of topics */
     public NodeMetrics(String clusterId, int nodeId, LatestMetadata images) {
         this.images = images;
         registry.config().commonTags("cluster", clusterId, "node", Integer.toString(nodeId));
-        // To count them by state reads every thread several times: 45 s for the 5,000 threads of 1,000 replicas.
+        // Counting threads by state reads every thread several times: 45 s for the 5,000 threads of 1,000 replicas.
         registry.config().meterFilter(MeterFilter.denyNameStartsWith("jvm.threads.states"));
         new JvmMemoryMetrics().bindTo(registry);
         new JvmThreadMetrics().bindTo(registry);
@@ -64,8 +64,8 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
         new FileDescriptorMetrics().bindTo(registry);
         new UptimeMetrics().bindTo(registry);
         collections.bindTo(registry);
-        appends = timer("raftlog.produce", "From a batch's arrival until it is on disk on a majority of the replicas");
-        forces = timer("raftlog.fsync", "One fsync of a file of a partition");
+        appends = timer("raftlog.produce", "Produce latency: from a batch's arrival until it is on disk on a quorum");
+        forces = timer("raftlog.fsync", "Latency of an fsync of a partition's file");
     }
 
     private Timer timer(String name, String help) {
@@ -75,9 +75,9 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
                 .register(registry);
     }
 
-    /** @param lostLeader tells whether the leader that a partition had until now is suspected */
-    public void watchLeaders(Predicate<PartitionId> lostLeader) {
-        this.lostLeader = lostLeader;
+    /** @param leaderSuspected tests whether the previous leader of a partition is suspected */
+    public void watchLeaders(Predicate<PartitionId> leaderSuspected) {
+        this.leaderSuspected = leaderSuspected;
     }
 
     @Override
@@ -101,10 +101,10 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
 
     @Override
     public void answered(String method, String code) {
-        answers.computeIfAbsent(
-                        new Answered(method, code),
+        requests.computeIfAbsent(
+                        new RequestKey(method, code),
                         key -> Counter.builder("raftlog.requests")
-                                .description("Requests answered; code is ok or the first error in the answer")
+                                .description("Completed requests; code is ok or the first error in the response")
                                 .tags("method", method, "code", code)
                                 .register(registry))
                 .increment();
@@ -113,8 +113,8 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
     @Override
     public void leads(PartitionId partition) {
         Counter.builder("raftlog.leader.changes")
-                .description("How often a replica here became the leader; failover: the former leader was suspected")
-                .tag("cause", lostLeader.test(partition) ? "failover" : "other")
+                .description("Leader elections won by replicas on this node; failover: the former leader was suspected")
+                .tag("cause", leaderSuspected.test(partition) ? "failover" : "other")
                 .register(registry)
                 .increment();
     }
@@ -137,7 +137,7 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
         return Counter.builder(name).description(help).tag("topic", topic).register(registry);
     }
 
-    /** For the metrics that are looked up for each scrape. */
+    /** For the metrics that are computed for each scrape. */
     MeterRegistry registry() {
         return registry;
     }

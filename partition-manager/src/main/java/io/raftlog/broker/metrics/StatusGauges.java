@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 
 /** The gauges that come from the same status as {@code raftlog cluster health}. */
 final class StatusGauges {
-    /** Followers answer every second, also without records. */
+    /** Followers respond every second, even to an idle leader. */
     private static final long MISSING_AFTER_MS = 10_000;
 
     private StatusGauges() {}
@@ -31,7 +31,7 @@ final class StatusGauges {
                 Map.of(Tags.of("version", status.getVersion(), "java", System.getProperty("java.version")), 1));
         gauges.set(
                 "raftlog.node.notices",
-                "What an operator should look at, by error code",
+                "Notices that need an operator's attention, by error code",
                 status.getNoticesList().stream()
                         .filter(notice -> !notice.getOver())
                         .collect(Collectors.groupingBy(
@@ -62,7 +62,7 @@ final class StatusGauges {
                 status.getQuarantinedCount());
         gauges.set(
                 "raftlog.peer.silence.seconds",
-                "Since the last heartbeat of another node",
+                "Time since the last heartbeat of another node",
                 status.getPeersList().stream()
                         .collect(Collectors.toMap(
                                 peer -> Tags.of("peer", Integer.toString(peer.getNodeId())),
@@ -70,7 +70,7 @@ final class StatusGauges {
         Set<Integer> suspects = suspects(status);
         gauges.set(
                 "raftlog.partitions.replica.missing",
-                "Partitions that this node leads and a replica of which does not answer",
+                "Partitions led by this node that have an unresponsive replica",
                 status.getReplicasList().stream()
                         .filter(replica -> replica.getFollowersList().stream()
                                 .anyMatch(follower -> suspects.contains(follower.getNodeId())
@@ -78,7 +78,7 @@ final class StatusGauges {
                         .count());
     }
 
-    /** @param cluster as the node that answers knows it */
+    /** @param cluster the cluster as this node knows it */
     static void ofCluster(Gauges gauges, GetNodeStatusResponse status, GetMetadataResponse cluster) {
         Map<NodeInfo.State, Long> states = cluster.getNodesList().stream()
                 .collect(Collectors.groupingBy(NodeInfo::getState, Collectors.counting()));
@@ -93,7 +93,7 @@ final class StatusGauges {
         boolean leadsMetadata = status.getMetadataLeaderId() == status.getNodeId();
         gauges.set(
                 "raftlog.partitions.without.leader",
-                "Partitions that take no records now; told by the leader of the metadata group",
+                "Partitions without a leader; reported by the leader of the metadata group",
                 leadsMetadata ? Map.of(Tags.empty(), leaderless(cluster)) : Map.of());
         gauges.set("raftlog.topic.size.bytes", "Bytes of a topic's replicas on this node", sizes(status, cluster));
     }

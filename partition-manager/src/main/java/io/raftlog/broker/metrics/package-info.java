@@ -1,4 +1,4 @@
-/** What a node measures, in the format of Prometheus. */
+/** The Prometheus metrics of a node. */
 @NullMarked
 package io.raftlog.broker.metrics;
 

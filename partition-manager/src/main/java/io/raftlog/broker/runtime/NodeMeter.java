@@ -4,15 +4,15 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica;
 
 /**
- * Told what a node does, for its metrics.
+ * Receives the events of a node for its metrics.
  *
- * <p>Thread-safe. It is on the way of every record: it must return at once.
+ * <p>Thread-safe. It is called on the hot path and must not block.
  */
 public interface NodeMeter extends PartitionReplica.Observer {
     NodeMeter NONE = new NodeMeter() {};
 
     /**
-     * A batch is on disk on a majority of the replicas. Duplicates are not told.
+     * A batch is on disk on a majority of the replicas. Duplicates are not reported.
      *
      * @param nanos since the batch was admitted
      */
@@ -21,9 +21,9 @@ public interface NodeMeter extends PartitionReplica.Observer {
     default void fetched(PartitionId partition, int bytes) {}
 
     /**
-     * A request was answered.
+     * A response was sent.
      *
-     * @param code {@code ok}, or the first error in the answer
+     * @param code {@code ok}, or the first error in the response
      */
     default void answered(String method, String code) {}
 }

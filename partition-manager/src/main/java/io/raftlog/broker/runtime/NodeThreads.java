@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 public record NodeThreads(
         ExecutorService requests, ExecutorService commits, ExecutorService codecs, ScheduledThreadPoolExecutor alarms)
         implements AutoCloseable {
-    private static final int LEAST_REQUEST_THREADS = 4;
-    private static final int LEAST_COMMIT_THREADS = 2;
+    private static final int MIN_REQUEST_THREADS = 4;
+    private static final int MIN_COMMIT_THREADS = 2;
     /** A thread may hold all records of a batch, uncompressed. Together they get a quarter of the heap at most. */
     private static final long HEAP_PER_CODEC_THREAD = 4L * RecordBatch.MAX_UNCOMPRESSED_BYTES;
 
@@ -33,9 +33,9 @@ public record NodeThreads(
         alarms.setRemoveOnCancelPolicy(true);
         return new NodeThreads(
                 Executors.newFixedThreadPool(
-                        Math.max(LEAST_REQUEST_THREADS, 2 * processors), DaemonThreads.numbered("raftlog-requests")),
+                        Math.max(MIN_REQUEST_THREADS, 2 * processors), DaemonThreads.numbered("raftlog-requests")),
                 Executors.newFixedThreadPool(
-                        Math.max(LEAST_COMMIT_THREADS, processors), DaemonThreads.numbered("raftlog-commits")),
+                        Math.max(MIN_COMMIT_THREADS, processors), DaemonThreads.numbered("raftlog-commits")),
                 Executors.newFixedThreadPool((int) Math.max(1, codecThreads), DaemonThreads.numbered("raftlog-codecs")),
                 alarms);
     }

@@ -18,37 +18,37 @@ import org.slf4j.LoggerFactory;
  */
 public final class PeriodicTask implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeriodicTask.class);
-    private static final Duration AFTER_FAILURE = Duration.ofSeconds(5);
-    private static final Duration LAST_PASS = Duration.ofSeconds(5);
+    private static final Duration FAILURE_BACKOFF = Duration.ofSeconds(5);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
     /** One run of the task. */
     @FunctionalInterface
-    public interface Chore {
+    public interface Task {
         /** @return the delay until the next run, unless it is woken earlier */
-        Duration pass() throws InterruptedException;
+        Duration run() throws InterruptedException;
     }
 
     private final String name;
-    private final Chore chore;
+    private final Task task;
     private final ScheduledThreadPoolExecutor thread;
     private @Nullable ScheduledFuture<?> next;
 
-    public PeriodicTask(String name, Chore chore) {
+    public PeriodicTask(String name, Task task) {
         this.name = name;
-        this.chore = chore;
+        this.task = task;
         this.thread = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raftlog-" + name));
         thread.setRemoveOnCancelPolicy(true);
         // Otherwise closing would wait for the next run.
         thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
-    /** Starts a run after this call: at once, or when the current one has ended. */
+    /** Schedules a run: immediately, or when the current one has ended. */
     public void wake() {
         schedule(Duration.ZERO);
     }
 
-    /** Interrupts the current run. Not for tasks that use file channels: an interrupt closes them. */
-    public void breakOff() {
+    /** Interrupts the current run and closes the task. Not for tasks that use file channels: an interrupt closes them. */
+    public void interrupt() {
         thread.shutdownNow();
         close();
     }
@@ -58,7 +58,7 @@ public final class PeriodicTask implements AutoCloseable {
     public void close() {
         thread.shutdown();
         try {
-            if (!thread.awaitTermination(LAST_PASS.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (!thread.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
                 LOG.warn("{} is still busy", name);
             }
         } catch (InterruptedException e) {
@@ -66,12 +66,12 @@ public final class PeriodicTask implements AutoCloseable {
         }
     }
 
-    private synchronized void schedule(Duration pause) {
+    private synchronized void schedule(Duration delay) {
         if (next != null) {
             next.cancel(false);
         }
         try {
-            next = thread.schedule(this::run, pause.toMillis(), TimeUnit.MILLISECONDS);
+            next = thread.schedule(this::run, delay.toMillis(), TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             next = null; // Closed.
         }
@@ -81,19 +81,19 @@ public final class PeriodicTask implements AutoCloseable {
         synchronized (this) {
             next = null;
         }
-        Duration pause;
+        Duration delay;
         try {
-            pause = chore.pass();
+            delay = task.run();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return;
         } catch (RuntimeException e) {
-            LOG.error("{} failed; it runs again in {} s", name, AFTER_FAILURE.toSeconds(), e);
-            pause = AFTER_FAILURE;
+            LOG.error("{} failed; it runs again in {} s", name, FAILURE_BACKOFF.toSeconds(), e);
+            delay = FAILURE_BACKOFF;
         }
         synchronized (this) {
             if (next == null) {
-                schedule(pause);
+                schedule(delay);
             }
         }
     }

@@ -28,7 +28,7 @@ public final class Resources implements AutoCloseable {
     }
 
     /** Logs a failure instead of throwing it: the other resources must be closed as well. */
-    static void closeQuietly(AutoCloseable resource) {
+    private static void closeQuietly(AutoCloseable resource) {
         try {
             resource.close();
         } catch (InterruptedException e) {

@@ -16,7 +16,7 @@ import java.util.SplittableRandom;
  */
 final class Ballast {
     static final String FILE = "ballast";
-    private static final int CHUNK = 1 << 20;
+    private static final int CHUNK_BYTES = 1 << 20;
 
     private final Path file;
 
@@ -33,10 +33,10 @@ final class Ballast {
         // Random bytes: some file systems store zeros and repeated blocks without using space.
         var noise = new SplittableRandom(bytes);
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-            for (long at = channel.size(); at < bytes; ) {
-                byte[] chunk = new byte[(int) Math.min(CHUNK, bytes - at)];
+            for (long position = channel.size(); position < bytes; ) {
+                byte[] chunk = new byte[(int) Math.min(CHUNK_BYTES, bytes - position)];
                 noise.nextBytes(chunk);
-                at += channel.write(ByteBuffer.wrap(chunk), at);
+                position += channel.write(ByteBuffer.wrap(chunk), position);
             }
             channel.force(true);
         }

@@ -32,9 +32,9 @@ import org.slf4j.LoggerFactory;
 final class CompactionScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(CompactionScheduler.class);
     /** The delay while overdue records are still referenced by the Raft log. */
-    private static final Duration UNTIL_RELEASED = Duration.ofSeconds(1);
+    private static final Duration RELEASE_POLL_INTERVAL = Duration.ofSeconds(1);
 
-    private static final Comparator<Candidate> MOST_URGENT = Comparator.comparing(
+    private static final Comparator<Candidate> BY_URGENCY = Comparator.comparing(
                     (Candidate candidate) -> candidate.work().overdue())
             .thenComparing(candidate -> candidate.work().dirtyRatio());
 
@@ -42,41 +42,41 @@ final class CompactionScheduler {
 
     private final Function<PartitionId, Optional<LogMaintainer>> maintainers;
     private final Supplier<LogCleaner> newCleaner;
-    private final Duration rest;
+    private final Duration backoff;
     private final InstantSource clock;
     /** Replicas whose compaction failed, and when to try again. */
     private final Map<PartitionId, Long> failedUntilMs = new HashMap<>();
     /** Whether overdue records waited for the Raft log in the last pass. */
     private boolean waiting;
-    /** Created when first needed, because of its memory. */
+    /** Created lazily, because it allocates a large buffer. */
     private @Nullable LogCleaner cleaner;
 
     /**
-     * @param maintainers those of the open replicas
-     * @param rest the delay if no replica needs compaction, and for a replica after a failure
+     * @param maintainers finds the maintainer of an open replica
+     * @param backoff the delay if no replica needs compaction, and for a replica after a failure
      */
     CompactionScheduler(
             Function<PartitionId, Optional<LogMaintainer>> maintainers,
             Supplier<LogCleaner> newCleaner,
-            Duration rest,
+            Duration backoff,
             InstantSource clock) {
         this.maintainers = maintainers;
         this.newCleaner = newCleaner;
-        this.rest = rest;
+        this.backoff = backoff;
         this.clock = clock;
     }
 
     /** Compacts the most urgent replica. Returns the delay before the next pass. */
-    Duration pass(MetadataImage image) {
+    Duration run(MetadataImage image) {
         long nowMs = clock.millis();
         failedUntilMs.values().removeIf(until -> until <= nowMs);
         waiting = false;
-        Optional<Candidate> most = candidates(image, nowMs).stream().max(MOST_URGENT);
-        most.ifPresent(candidate -> compact(candidate, nowMs));
-        if (most.isPresent()) {
+        Optional<Candidate> next = candidates(image, nowMs).stream().max(BY_URGENCY);
+        next.ifPresent(candidate -> compact(candidate, nowMs));
+        if (next.isPresent()) {
             return Duration.ZERO;
         }
-        return waiting && rest.compareTo(UNTIL_RELEASED) > 0 ? UNTIL_RELEASED : rest;
+        return waiting && backoff.compareTo(RELEASE_POLL_INTERVAL) > 0 ? RELEASE_POLL_INTERVAL : backoff;
     }
 
     private List<Candidate> candidates(MetadataImage image, long nowMs) {
@@ -113,9 +113,9 @@ final class CompactionScheduler {
 
     private void compact(Candidate candidate, long nowMs) {
         try {
-            LogCleaner made = cleaner == null ? newCleaner.get() : cleaner;
-            cleaner = made;
-            candidate.maintainer().compact(made, candidate.work(), nowMs);
+            LogCleaner current = cleaner == null ? newCleaner.get() : cleaner;
+            cleaner = current;
+            candidate.maintainer().compact(current, candidate.work(), nowMs);
         } catch (IOException | RuntimeException e) {
             failed(candidate.name(), candidate.id(), nowMs, e);
         }
@@ -125,8 +125,8 @@ final class CompactionScheduler {
         if (failure instanceof CleaningStoppedException || failure instanceof LogClosedException) {
             LOG.info("compaction of {} ended early: {}", name, failure.getMessage());
         } else {
-            LOG.error("{} cannot be compacted; will try again in {} s", name, rest.toSeconds(), failure);
+            LOG.error("{} cannot be compacted; will try again in {} s", name, backoff.toSeconds(), failure);
         }
-        failedUntilMs.put(id, nowMs + rest.toMillis());
+        failedUntilMs.put(id, nowMs + backoff.toMillis());
     }
 }

@@ -147,11 +147,11 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Deletes this node's metadata outside the Raft log. The metadata group must be closed. */
     public void discardMetadata() throws IOException {
-        Path rubbish = trash().resolve("metadata-" + UUID.randomUUID());
-        Files.move(metadata(), rubbish, StandardCopyOption.ATOMIC_MOVE);
+        Path trashed = trash().resolve("metadata-" + UUID.randomUUID());
+        Files.move(metadata(), trashed, StandardCopyOption.ATOMIC_MOVE);
         Files.createDirectories(metadata());
         sync(root);
-        FileTree.delete(rubbish);
+        FileTree.delete(trashed);
     }
 
     Path partition(PartitionId id) {
@@ -168,7 +168,7 @@ public final class DataDirectory implements AutoCloseable {
         return ids;
     }
 
-    /** Empty for other files: they are kept. */
+    /** Empty for a name that is not a partition's. Such files are left alone. */
     private static Optional<PartitionId> partitionId(String name) {
         try {
             return Optional.of(PartitionId.fromUuid(UUID.fromString(name)));
@@ -180,7 +180,7 @@ public final class DataDirectory implements AutoCloseable {
     /** Deletes a partition's files. A crash in between leaves nothing that looks like a partition. */
     void discard(PartitionId id) throws IOException {
         discard(partition(id));
-        // Left if a copy was being received or installed.
+        // These exist if a seed was being received or installed.
         for (Path beside : SeedInstallation.siblings(partition(id))) {
             discard(beside);
         }
@@ -188,10 +188,10 @@ public final class DataDirectory implements AutoCloseable {
 
     private void discard(Path files) throws IOException {
         if (Files.exists(files)) {
-            Path rubbish = trash().resolve(files.getFileName() + "-" + UUID.randomUUID());
-            Files.move(files, rubbish, StandardCopyOption.ATOMIC_MOVE);
+            Path trashed = trash().resolve(files.getFileName() + "-" + UUID.randomUUID());
+            Files.move(files, trashed, StandardCopyOption.ATOMIC_MOVE);
             sync(partitions());
-            FileTree.delete(rubbish);
+            FileTree.delete(trashed);
         }
     }
 

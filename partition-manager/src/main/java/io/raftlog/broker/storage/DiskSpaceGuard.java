@@ -1,10 +1,14 @@
 package io.raftlog.broker.storage;
 
+import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -16,14 +20,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If the disk fills up nevertheless, the failing write halts the node.
  *
- * <p>{@link #look} is confined to one thread; everything else is thread-safe.
+ * <p>{@link #check} is confined to one thread; everything else is thread-safe.
  */
 public final class DiskSpaceGuard {
     private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceGuard.class);
-    private static final Duration RELAXED = Duration.ofSeconds(1);
-    private static final Duration TENSE = Duration.ofMillis(100);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration LOW_SPACE_CHECK_INTERVAL = Duration.ofMillis(100);
     /** With less free space than this many times the limit, one second of writing could reach it. */
-    private static final int CLOSE = 4;
+    private static final int LOW_SPACE_FACTOR = 4;
 
     private final Path directory;
     private final DiskUsage space;
@@ -31,7 +35,7 @@ public final class DiskSpaceGuard {
     private final Ballast ballast;
     private volatile boolean low;
     private volatile long free;
-    private boolean blind;
+    private boolean checkFailing;
 
     private DiskSpaceGuard(Path directory, DiskUsage space, SpaceLimits limits) {
         this.directory = directory;
@@ -40,13 +44,26 @@ public final class DiskSpaceGuard {
         this.ballast = new Ballast(directory);
     }
 
-    /** Either a guard, or the reason why the node must not start. */
-    public record Opened(Optional<DiskSpaceGuard> guard, Optional<Refusal> refusal) {}
-
     /**
-     * To be called before any other part of the node writes. Deletes the ballast if the node could not start otherwise.
+     * Must be called before any other part of the node writes. Deletes the ballast if the node could not start otherwise.
+     *
+     * @throws NodeStartException if the disk is full
      */
-    public static Opened open(Path directory, DiskUsage space, SpaceLimits limits) throws IOException {
+    public static DiskSpaceGuard open(Path directory, NodeConfig.Disk config) throws NodeStartException {
+        try {
+            DiskUsage space = DiskUsage.of(directory);
+            return open(directory, space, SpaceLimits.of(config.freeMinBytes(), config.ballastBytes(), space.total()));
+        } catch (IOException e) {
+            throw new NodeStartException(
+                    ErrorCode.STORAGE_FAILED,
+                    "cannot read the free space on the disk of " + directory + ": " + e,
+                    "check the disk and the permissions of the directory",
+                    e);
+        }
+    }
+
+    static DiskSpaceGuard open(Path directory, DiskUsage space, SpaceLimits limits)
+            throws IOException, NodeStartException {
         DiskSpaceGuard guard = new DiskSpaceGuard(directory, space, limits);
         guard.free = space.free();
         if (guard.free < limits.startBytes() && guard.ballast.size() > 0) {
@@ -55,48 +72,46 @@ public final class DiskSpaceGuard {
             guard.free = space.free();
         }
         if (guard.free < limits.startBytes()) {
-            return new Opened(
-                    Optional.empty(),
-                    Optional.of(new Refusal(
-                            ErrorCode.STORAGE_FULL,
-                            "the disk of " + directory + " has " + mib(guard.free) + " left; a node needs "
-                                    + mib(limits.startBytes()) + " to start",
-                            "free space there, then start it again; how it is used:  df -h " + directory)));
+            throw new NodeStartException(
+                    ErrorCode.STORAGE_FULL,
+                    "the disk of " + directory + " has " + mib(guard.free) + " left; a node needs "
+                            + mib(limits.startBytes()) + " to start",
+                    "free space there, then start it again; how it is used:  df -h " + directory);
         }
-        guard.look();
-        return new Opened(Optional.of(guard), Optional.empty());
+        guard.check();
+        return guard;
     }
 
     /** @return the delay before the next check */
-    public Duration look() {
+    public Duration check() {
         try {
             free = space.free();
             if (!low && free < limits.writeBytes()) {
                 low = true;
                 LOG.warn("{}", message());
-            } else if (low && free >= limits.writeAgainBytes()) {
+            } else if (low && free >= limits.resumeBytes()) {
                 low = false;
                 LOG.info("the disk of {} has {} left: new records are accepted again", directory, mib(free));
             }
-            keepBallast();
-            blind = false;
+            restoreBallast();
+            checkFailing = false;
         } catch (IOException e) {
-            if (!blind) {
-                LOG.warn("cannot see how much space the disk of {} has left", directory, e);
+            if (!checkFailing) {
+                LOG.warn("cannot read the free space on the disk of {}", directory, e);
             }
-            blind = true;
+            checkFailing = true;
         }
-        return free < CLOSE * limits.writeAgainBytes() ? TENSE : RELAXED;
+        return free < LOW_SPACE_FACTOR * limits.resumeBytes() ? LOW_SPACE_CHECK_INTERVAL : CHECK_INTERVAL;
     }
 
-    private void keepBallast() throws IOException {
+    private void restoreBallast() throws IOException {
         long missing = limits.ballastBytes() - ballast.size();
-        if (missing > 0 && free > limits.writeAgainBytes() + missing) {
+        if (missing > 0 && free > limits.resumeBytes() + missing) {
             ballast.reserve(limits.ballastBytes());
         }
     }
 
-    /** Bytes that the disk had left at the last look. */
+    /** The free bytes at the last check. */
     public long free() {
         return free;
     }
@@ -113,7 +128,7 @@ public final class DiskSpaceGuard {
 
     /** Bytes that can be written before new records are refused; negative if they are. */
     public long spare() throws IOException {
-        return space.free() - limits.writeAgainBytes();
+        return space.free() - limits.resumeBytes();
     }
 
     /** Why new records are refused; empty if they are not. */
@@ -121,9 +136,13 @@ public final class DiskSpaceGuard {
         return low ? Optional.of(new Refusal(ErrorCode.STORAGE_FULL, message(), hint())) : Optional.empty();
     }
 
+    public List<StatusNotice> notices() {
+        return low ? List.of(new StatusNotice(ErrorCode.STORAGE_FULL, message(), hint(), false)) : List.of();
+    }
+
     private String message() {
         return "the disk of " + directory + " has " + mib(free) + " left, less than the " + mib(limits.writeBytes())
-                + " that new records need; reads go on";
+                + " that new records need; reads continue";
     }
 
     private String hint() {

@@ -20,14 +20,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Immutable.
  *
- * @param before the last one, if any
+ * @param before the last halt, if any
  */
 public record HaltHistory(HaltNotes notes, Optional<HaltNote> before) {
     private static final Logger LOG = LoggerFactory.getLogger(HaltHistory.class);
-    /** How long the status shows it. */
-    private static final Duration NEWS = Duration.ofHours(24);
+    /** How long the node's status reports the last halt. */
+    private static final Duration NOTICE_DURATION = Duration.ofHours(24);
 
-    /** Refuses to start a node that halts again and again. */
+    /** Refuses to start a node that is in a crash loop. */
     public static HaltHistory open(DataDirectory directory, int nodeId) throws NodeStartException {
         HaltNotes notes;
         try {
@@ -41,20 +41,19 @@ public record HaltHistory(HaltNotes notes, Optional<HaltNote> before) {
         }
         Optional<Refusal> refusal = CrashLoopGuard.refusal(notes);
         if (refusal.isPresent()) {
-            throw new NodeStartException(
-                    refusal.get().code(), refusal.get().message(), refusal.get().hint());
+            throw new NodeStartException(refusal.get());
         }
         Optional<HaltNote> before = notes.last();
-        before.filter(HaltHistory::isNews).ifPresent(note -> LOG.warn("before this start, {}", note.message()));
+        before.filter(HaltHistory::isRecent).ifPresent(note -> LOG.warn("before this start, {}", note.message()));
         return new HaltHistory(notes, before);
     }
 
-    private static boolean isNews(HaltNote note) {
-        return note.at().isAfter(Instant.now().minus(NEWS));
+    private static boolean isRecent(HaltNote note) {
+        return note.at().isAfter(Instant.now().minus(NOTICE_DURATION));
     }
 
     public List<StatusNotice> notices() {
-        return before.filter(HaltHistory::isNews).stream()
+        return before.filter(HaltHistory::isRecent).stream()
                 .map(note -> new StatusNotice(note.code(), note.message(), "", true))
                 .toList();
     }

@@ -6,7 +6,7 @@ import java.util.Set;
 
 /** The files of this node's replicas. */
 public interface LocalReplicas {
-    /** All that have files here, open or not. */
+    /** The partitions that have files on this node, open or not. */
     Set<PartitionId> onDisk() throws IOException;
 
     /** The replica's group is open: requests may use it. */

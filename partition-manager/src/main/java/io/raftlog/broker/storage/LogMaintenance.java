@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  */
 public final class LogMaintenance implements AutoCloseable {
     /** How soon trimmed or expired segments are deleted once the Raft log no longer refers to them. */
-    private static final Duration DELETE_EVERY = Duration.ofSeconds(5);
+    private static final Duration DELETE_INTERVAL = Duration.ofSeconds(5);
 
     /** For the keys of the partition that is being compacted: 30 bytes each. With more keys it takes several passes. */
     private static final int COMPACTION_MEMORY_BYTES = 32 << 20;
@@ -29,14 +29,14 @@ public final class LogMaintenance implements AutoCloseable {
     private static final long SCRUB_BYTES_PER_SECOND = 16 << 20;
 
     private final OpenReplicas replicas;
-    private final LogRetention upkeep;
+    private final LogRetention retention;
     private final Duration retentionInterval;
     /** When retention runs next. Written before its thread starts, then only by that thread. */
-    private volatile long retainNanos;
+    private volatile long nextRetentionNanos;
 
-    private final PeriodicTask retaining;
-    private final PeriodicTask compacting;
-    private final PeriodicTask scrubbing;
+    private final PeriodicTask retentionTask;
+    private final PeriodicTask compactionTask;
+    private final PeriodicTask scrubTask;
 
     /**
      * @param clock for the age of records
@@ -48,18 +48,18 @@ public final class LogMaintenance implements AutoCloseable {
             OpenReplicas replicas,
             InstantSource clock,
             Consumer<Command> reports) {
-        NodeConfig.Upkeep settings = config.upkeep();
+        NodeConfig.Maintenance settings = config.maintenance();
         this.replicas = replicas;
-        this.upkeep = new LogRetention(
-                replicas::maintainer, LogPolicies.nodeDefaults(config), settings.producerSilence(), clock);
+        this.retention = new LogRetention(
+                replicas::maintainer, LogPolicies.nodeDefaults(config), settings.producerIdExpiration(), clock);
         this.retentionInterval = settings.retentionInterval();
-        this.retaining = new PeriodicTask("retention", () -> retain(images.latest()));
+        this.retentionTask = new PeriodicTask("retention", () -> retain(images.latest()));
         CompactionScheduler compactions = new CompactionScheduler(
                 replicas::maintainer,
                 () -> new LogCleaner(COMPACTION_MEMORY_BYTES, new Throttle(settings.compactionBytesPerSecond())),
                 settings.compactionInterval(),
                 clock);
-        this.compacting = new PeriodicTask("compaction", () -> compactions.pass(images.latest()));
+        this.compactionTask = new PeriodicTask("compaction", () -> compactions.run(images.latest()));
         ReplicaScrubber scrub = new ReplicaScrubber(
                 config.nodeId(),
                 replicas::replicas,
@@ -67,47 +67,47 @@ public final class LogMaintenance implements AutoCloseable {
                 settings.scrubInterval(),
                 new Throttle(SCRUB_BYTES_PER_SECOND),
                 System::nanoTime);
-        this.scrubbing = new PeriodicTask("scrub", () -> scrub.pass(images.latest()));
+        this.scrubTask = new PeriodicTask("scrub", () -> scrub.run(images.latest()));
     }
 
     public void start() {
-        // Not at once after the start: the operator can still save records by altering the topic.
-        retainNanos = System.nanoTime() + retentionInterval.toNanos();
-        retaining.wake();
-        compacting.wake();
-        scrubbing.wake();
+        // The first run is delayed, so that an operator can still save records by altering the topic.
+        nextRetentionNanos = System.nanoTime() + retentionInterval.toNanos();
+        retentionTask.wake();
+        compactionTask.wake();
+        scrubTask.wake();
     }
 
     private Duration retain(MetadataImage image) {
-        if (System.nanoTime() - retainNanos >= 0) {
-            upkeep.pass(image);
-            retainNanos = System.nanoTime() + retentionInterval.toNanos();
+        if (System.nanoTime() - nextRetentionNanos >= 0) {
+            retention.run(image);
+            nextRetentionNanos = System.nanoTime() + retentionInterval.toNanos();
         } else {
-            upkeep.delete(image);
+            retention.delete(image);
         }
-        return retentionInterval.compareTo(DELETE_EVERY) < 0 ? retentionInterval : DELETE_EVERY;
+        return retentionInterval.compareTo(DELETE_INTERVAL) < 0 ? retentionInterval : DELETE_INTERVAL;
     }
 
     /** Applies the topic settings in this image to the replicas. */
-    public void follow(MetadataImage image) {
-        upkeep.follow(image);
+    public void applyConfigs(MetadataImage image) {
+        retention.applyConfigs(image);
     }
 
     /** Starts a compaction now, at a user's request. */
     public void compactSoon() {
-        compacting.wake();
+        compactionTask.wake();
     }
 
-    /** The maintainer of a replica that serves. */
+    /** The maintainer of a serving replica. */
     public Optional<LogMaintainer> maintainer(PartitionId id) {
         return replicas.maintainer(id);
     }
 
     @Override
     public void close() {
-        // The interrupt stops them; they use no interruptible file channel.
-        compacting.breakOff();
-        scrubbing.breakOff();
-        retaining.close();
+        // Interrupting these two is safe, because they use no interruptible file channel.
+        compactionTask.interrupt();
+        scrubTask.interrupt();
+        retentionTask.close();
     }
 }

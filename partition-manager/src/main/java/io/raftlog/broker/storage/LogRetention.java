@@ -20,35 +20,35 @@ import org.slf4j.LoggerFactory;
 /**
  * Retention of the replicas on this node: passes the topic settings to them, and deletes old segments.
  *
- * <p>Confined to one thread, except {@link #follow}.
+ * <p>Confined to one thread, except {@link #applyConfigs}.
  */
 final class LogRetention {
     private static final Logger LOG = LoggerFactory.getLogger(LogRetention.class);
 
     private final Function<PartitionId, Optional<LogMaintainer>> maintainers;
     private final Map<String, String> nodeDefaults;
-    private final Duration producerSilence;
+    private final Duration producerIdExpiration;
     private final InstantSource clock;
     /** The last failure of each replica, so that a repeated one is logged once. */
     private final Map<PartitionId, String> failing = new HashMap<>();
 
     /**
-     * @param maintainers those of the open replicas
-     * @param producerSilence after which a producer is forgotten
+     * @param maintainers finds the maintainer of an open replica
+     * @param producerIdExpiration the idle time after which a producer's state is dropped
      */
     LogRetention(
             Function<PartitionId, Optional<LogMaintainer>> maintainers,
             Map<String, String> nodeDefaults,
-            Duration producerSilence,
+            Duration producerIdExpiration,
             InstantSource clock) {
         this.maintainers = maintainers;
         this.nodeDefaults = Map.copyOf(nodeDefaults);
-        this.producerSilence = producerSilence;
+        this.producerIdExpiration = producerIdExpiration;
         this.clock = clock;
     }
 
     /** Applies the topic settings in this image to the replicas. */
-    void follow(MetadataImage image) {
+    void applyConfigs(MetadataImage image) {
         for (RegisteredTopic topic : image.topics().values()) {
             var policy = LogPolicies.of(topic, nodeDefaults);
             for (int partition = 0; partition < topic.partitions().size(); partition++) {
@@ -58,17 +58,17 @@ final class LogRetention {
     }
 
     /** Checks every replica once. */
-    void pass(MetadataImage image) {
+    void run(MetadataImage image) {
         long nowMs = clock.millis();
-        each(image, maintainer -> {
-            maintainer.expireProducers(System.nanoTime(), producerSilence);
+        forEachReplica(image, maintainer -> {
+            maintainer.expireProducers(System.nanoTime(), producerIdExpiration);
             maintainer.applyRetention(nowMs);
         });
     }
 
     /** Deletes segments below the log start offset that the Raft log no longer refers to. */
     void delete(MetadataImage image) {
-        each(image, LogMaintainer::deleteBelowStart);
+        forEachReplica(image, LogMaintainer::deleteBelowStart);
     }
 
     /** The work on one replica. */
@@ -76,7 +76,7 @@ final class LogRetention {
         void run(LogMaintainer maintainer) throws IOException;
     }
 
-    private void each(MetadataImage image, Task task) {
+    private void forEachReplica(MetadataImage image, Task task) {
         Set<PartitionId> seen = new HashSet<>();
         for (RegisteredTopic topic : image.topics().values()) {
             for (int partition = 0; partition < topic.partitions().size(); partition++) {
@@ -84,20 +84,20 @@ final class LogRetention {
                 LogMaintainer maintainer = maintainers.apply(id).orElse(null);
                 if (maintainer != null) {
                     seen.add(id);
-                    run(task, topic.name() + "/" + partition, id, maintainer);
+                    runTask(task, topic.name() + "/" + partition, id, maintainer);
                 }
             }
         }
         failing.keySet().retainAll(seen);
     }
 
-    private void run(Task task, String name, PartitionId id, LogMaintainer maintainer) {
+    private void runTask(Task task, String name, PartitionId id, LogMaintainer maintainer) {
         try {
             task.run(maintainer);
             failing.remove(id);
         } catch (IOException | RuntimeException e) {
             if (!Objects.equals(failing.put(id, e.toString()), e.toString())) {
-                LOG.warn("retention of {} failed; it will be tried again", name, e);
+                LOG.warn("retention of {} failed; it will be retried", name, e);
             }
         }
     }

@@ -73,7 +73,7 @@ public final class NativeCodecs {
         }
     }
 
-    /** A mapped file stays usable without its name. Only Linux tells which files these are. */
+    /** A mapped file stays usable without its name. Only Linux lists the mapped files. */
     private static void deleteLoadedLibraries() {
         Path maps = Path.of("/proc/self/maps");
         try {
@@ -88,7 +88,7 @@ public final class NativeCodecs {
         }
     }
 
-    /** Tests this without loading a library: on a file system mounted noexec the kernel refuses. */
+    /** Detects a file system that is mounted noexec, without loading a library. */
     private static boolean mayExecuteIn(Path directory) {
         try {
             Path probe = Files.createTempFile(directory, "raftlog", ".probe");

@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells whether an empty replica of a new partition was open on this node before. Each one is noted in a file before it
+ * Tracks whether an empty replica of a new partition was open on this node before. Each one is recorded in a file before it
  * is opened for the first time.
  *
  * <p>Confined to one thread.
@@ -31,11 +31,11 @@ public final class NewReplicas {
     private static final int ID_BYTES = 2 * Long.BYTES;
 
     private final ChecksummedFile file;
-    /** What the file has; null until it is known. */
-    private @Nullable Set<PartitionId> noted;
+    /** The content of the file; null until it is read. */
+    private @Nullable Set<PartitionId> recorded;
 
     private final Set<PartitionId> neverOpened = new HashSet<>();
-    private @Nullable IOException problem;
+    private @Nullable IOException writeFailure;
 
     public NewReplicas(Disk disk, Path file) {
         this.file = new ChecksummedFile(disk, file, MAGIC, VERSION);
@@ -49,39 +49,39 @@ public final class NewReplicas {
      */
     public void expect(Set<PartitionId> blank) {
         try {
-            note(blank);
-            problem = null;
+            record(blank);
+            writeFailure = null;
         } catch (IOException e) {
-            problem = e;
+            writeFailure = e;
         }
     }
 
-    private void note(Set<PartitionId> blank) throws IOException {
-        if (noted == null) {
+    private void record(Set<PartitionId> blank) throws IOException {
+        if (recorded == null) {
             Optional<Set<PartitionId>> before = read();
             if (before.isEmpty()) {
                 // It is not known what was opened before.
                 write(blank);
                 return;
             }
-            noted = before.get();
+            recorded = before.get();
         }
-        if (!noted.containsAll(blank)) {
+        if (!recorded.containsAll(blank)) {
             Set<PartitionId> first = new HashSet<>(blank);
-            first.removeAll(noted);
+            first.removeAll(recorded);
             write(blank);
             neverOpened.addAll(first);
         }
     }
 
     /**
-     * What to open an expected replica with. It is new only once: after that it may have had entries.
+     * The history with which to open an expected replica. It is new only the first time, because afterwards it may have had entries.
      *
-     * @throws IOException if it could not be noted, and so must not be opened
+     * @throws IOException if it could not be recorded, and so must not be opened
      */
     public ReplicaHistory open(PartitionId id) throws IOException {
-        if (noted == null || !noted.contains(id)) {
-            throw new IOException("cannot note in " + file.path() + " that this replica is opened", problem);
+        if (recorded == null || !recorded.contains(id)) {
+            throw new IOException("cannot record in " + file.path() + " that this replica is opened", writeFailure);
         }
         return neverOpened.remove(id) ? ReplicaHistory.NEW : ReplicaHistory.UNKNOWN;
     }
@@ -93,10 +93,10 @@ public final class NewReplicas {
                     .putLong(id.asUuid().getLeastSignificantBits());
         }
         file.write(content.flip());
-        noted = Set.copyOf(blank);
+        recorded = Set.copyOf(blank);
     }
 
-    /** Empty if there is none. */
+    /** Empty if the file is missing or damaged. */
     private Optional<Set<PartitionId>> read() throws IOException {
         Optional<ByteBuffer> content;
         try {

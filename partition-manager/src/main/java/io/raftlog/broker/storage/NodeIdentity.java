@@ -29,7 +29,7 @@ import java.util.UUID;
  */
 record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMember> foundingNodes) {
     /** The format of the directory. Any other is refused: its Raft logs could be applied differently. */
-    static final int FORMAT = 3;
+    static final int FORMAT = 4;
 
     static final String FILE = "node.identity";
 
@@ -38,12 +38,12 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
         Path file = directory.resolve(FILE);
         if (Files.exists(file)) {
             NodeIdentity identity = read(file, load(file));
-            identity.refuseIfNotOf(config, directory);
+            identity.requireMatches(config, directory);
             return identity;
         }
         if (Files.exists(directory.resolve("raft")) || Files.exists(directory.resolve("partitions"))) {
-            throw wrong(
-                    directory + " holds the data of a node, but " + FILE + " that says whose is missing",
+            throw wrongDirectory(
+                    directory + " holds the data of a node, but " + FILE + " that identifies the node is missing",
                     "restore " + file + ", or use an empty directory");
         }
         NodeIdentity identity =
@@ -57,9 +57,9 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
         try {
             properties.load(new StringReader(TextFile.read(file)));
         } catch (CorruptLogException e) {
-            throw wrong("damaged: " + e.getMessage(), "restore it from a copy");
+            throw wrongDirectory("damaged: " + e.getMessage(), "restore it from a copy");
         } catch (IllegalArgumentException e) {
-            throw wrong(file + " is damaged: " + e.getMessage(), "restore it from a copy");
+            throw wrongDirectory(file + " is damaged: " + e.getMessage(), "restore it from a copy");
         }
         return properties;
     }
@@ -68,7 +68,7 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
         try {
             int format = Integer.parseInt(required(properties, "format"));
             if (format != FORMAT) {
-                throw wrong(
+                throw wrongDirectory(
                         file + " has format " + format + ", this version of raftlog understands " + FORMAT,
                         format > FORMAT
                                 ? "run the version that wrote it, or a later one"
@@ -81,7 +81,7 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
                     UUID.fromString(required(properties, "directory.id")),
                     FoundingNodes.parse(required(properties, "cluster.nodes")));
         } catch (IllegalArgumentException e) {
-            throw wrong(file + " is damaged: " + e.getMessage(), "restore it from a copy");
+            throw wrongDirectory(file + " is damaged: " + e.getMessage(), "restore it from a copy");
         }
     }
 
@@ -93,20 +93,20 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
         return value;
     }
 
-    private void refuseIfNotOf(NodeConfig config, Path directory) throws NodeStartException {
+    private void requireMatches(NodeConfig config, Path directory) throws NodeStartException {
         if (!clusterId.equals(config.clusterId())) {
-            throw wrong(
+            throw wrongDirectory(
                     directory + " belongs to cluster \"" + clusterId + "\", the configuration says \""
                             + config.clusterId() + "\"",
                     "set cluster.id to the first, or data.dir to a directory of the second");
         }
         if (nodeId != config.nodeId()) {
-            throw wrong(
+            throw wrongDirectory(
                     directory + " belongs to node " + nodeId + ", the configuration says " + config.nodeId(),
                     "set node.id to the first, or data.dir to a directory of the second");
         }
         if (!foundingNodes.equals(config.foundingNodes())) {
-            throw wrong(
+            throw wrongDirectory(
                     directory + " was founded by " + FoundingNodes.format(foundingNodes) + ", the configuration says "
                             + FoundingNodes.format(config.foundingNodes()),
                     "set cluster.nodes to the first; a node that comes later joins without being named there");
@@ -136,7 +136,7 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
         DataDirectory.sync(directory);
     }
 
-    private static NodeStartException wrong(String message, String hint) {
+    private static NodeStartException wrongDirectory(String message, String hint) {
         return new NodeStartException(ErrorCode.WRONG_DATA_DIRECTORY, message, hint);
     }
 }

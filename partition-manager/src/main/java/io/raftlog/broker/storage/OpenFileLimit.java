@@ -14,17 +14,17 @@ import java.lang.management.ManagementFactory;
  *
  * <p>Immutable.
  *
- * @param most files, sockets and libraries together
+ * @param max the limit for files, sockets and libraries together
  * @param open how many are open now
  */
-public record OpenFileLimit(long most, long open) {
-    /** What a node without replicas has open, and the same number for client connections. */
+public record OpenFileLimit(long max, long open) {
+    /** The descriptors of a node without replicas, and as many again for client connections. */
     private static final int RESERVED = 160;
 
-    /** Log, open twice so that it can be sent without a copy, Raft log, durable mark and lock. */
+    /** The partition log (opened twice, for zero-copy sends), the Raft log, the durable mark and the lock. */
     private static final int PER_IDLE_REPLICA = 5;
 
-    /** More segments need more. */
+    /** Leaves room for a second segment. */
     private static final int PER_REPLICA = PER_IDLE_REPLICA + 1;
 
     public static OpenFileLimit now() {
@@ -35,7 +35,7 @@ public record OpenFileLimit(long most, long open) {
 
     /** How many replicas this node can hold; at least one, so that a node with a very low limit can be tried. */
     public int replicas() {
-        return (int) Math.max(1, Math.min(Integer.MAX_VALUE, (most - RESERVED) / PER_REPLICA));
+        return (int) Math.max(1, Math.min(Integer.MAX_VALUE, (max - RESERVED) / PER_REPLICA));
     }
 
     /**
@@ -44,19 +44,19 @@ public record OpenFileLimit(long most, long open) {
      */
     public void requireRoomFor(int replicas) throws NodeStartException {
         long needed = (long) replicas * PER_IDLE_REPLICA;
-        if (needed > most - open) {
+        if (needed > max - open) {
             throw new NodeStartException(
                     ErrorCode.TOO_MANY_OPEN_FILES,
                     "the node holds " + replicas + " replicas, which need " + needed + " open files; its process has "
-                            + open + " already and may have " + most,
+                            + open + " already and may have " + max,
                     HaltNote.MORE_FILES);
         }
     }
 
     /** Throws if the replicas that are open could run out of descriptors with one more. */
     public void requireRoomForReplica() throws IOException {
-        if (most - open < 4 * PER_REPLICA) {
-            throw new IOException("this process has " + open + " files open and may have " + most
+        if (max - open < 4 * PER_REPLICA) {
+            throw new IOException("this process has " + open + " files open and may have " + max
                     + ": raise the limit (ulimit -n, or LimitNOFILE= of its systemd unit) and start the node again");
         }
     }

@@ -93,12 +93,12 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
         return Optional.ofNullable(serving.get(id));
     }
 
-    /** All replicas that serve. */
+    /** All serving replicas. */
     Collection<PartitionReplica> replicas() {
         return List.copyOf(serving.values());
     }
 
-    /** The maintainer of a replica that serves. */
+    /** The maintainer of a serving replica. */
     Optional<LogMaintainer> maintainer(PartitionId id) {
         return Optional.ofNullable(serving.get(id)).map(PartitionReplica::maintainer);
     }

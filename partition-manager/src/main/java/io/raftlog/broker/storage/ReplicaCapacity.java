@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How many replicas this process can hold, and which of its limits allows no more. Beyond it, all nodes of a cluster would
+ * How many replicas this process can hold, and which of its limits determines that. Beyond it, all nodes of a cluster would
  * fail together: they get the replicas of a new topic at the same time.
  *
  * <p>Immutable.
@@ -26,7 +26,7 @@ public record ReplicaCapacity(int replicas, String limit) {
 
     /** Five for an idle replica, and more during its elections. */
     private static final int THREADS_PER_REPLICA = 6;
-    /** Those of a node without replicas, and some for clients. */
+    /** The threads of a node without replicas, and some for clients. */
     private static final int OTHER_THREADS = 250;
 
     /** Measured with a thousand idle replicas: 80 KiB, of which the node itself needs a half. */
@@ -51,14 +51,14 @@ public record ReplicaCapacity(int replicas, String limit) {
     }
 
     /**
-     * @param threads most threads of this process
-     * @param heap most bytes of the heap
+     * @param threads the thread limit of this process
+     * @param heap the maximum heap size in bytes
      */
     static ReplicaCapacity of(OpenFileLimit files, long threads, long heap) {
         return Stream.of(
                         new ReplicaCapacity(
                                 files.replicas(),
-                                files.most() + " open files (ulimit -n, or LimitNOFILE= of its systemd unit)"),
+                                files.max() + " open files (ulimit -n, or LimitNOFILE= of its systemd unit)"),
                         new ReplicaCapacity(
                                 atLeastOne((threads - OTHER_THREADS) / THREADS_PER_REPLICA),
                                 threads + " threads (TasksMax= of its systemd unit, or the container's limit of pids)"),
@@ -80,13 +80,13 @@ public record ReplicaCapacity(int replicas, String limit) {
         return (int) Math.max(1, Math.min(Integer.MAX_VALUE, replicas));
     }
 
-    /** No limit if the file is not there, as on other systems than Linux, or says {@code max}. */
+    /** Returns {@code Long.MAX_VALUE} if the file says {@code max} or does not exist, as on systems other than Linux. */
     static long read(Path limit) {
         if (!Files.exists(limit)) {
             return Long.MAX_VALUE;
         }
         try (InputStream in = Files.newInputStream(limit)) {
-            // In one piece: the kernel ends the file after the first read, however short that was.
+            // A single read is needed: the kernel ends the file after the first read, however short that was.
             byte[] bytes = new byte[64];
             String text = new String(bytes, 0, Math.max(0, in.read(bytes)), StandardCharsets.US_ASCII).strip();
             return text.equals("max") ? Long.MAX_VALUE : Long.parseLong(text);

@@ -33,21 +33,21 @@ import org.slf4j.LoggerFactory;
  */
 final class ReplicaScrubber {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaScrubber.class);
-    private static final Duration LOOK_AGAIN = Duration.ofSeconds(1);
-    private static final Duration REPORT_AGAIN = Duration.ofSeconds(10);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
 
     private final int nodeId;
     private final Supplier<Collection<PartitionReplica>> replicas;
     private final Consumer<Command> reports;
     private final Duration interval;
-    private final IoThrottle pace;
+    private final IoThrottle throttle;
     private final LongSupplier nanoTime;
     private final Map<PartitionReplica, Long> verifiedAt = new HashMap<>();
     private final Set<PartitionReplica> damaged = new HashSet<>();
     private final Map<PartitionReplica, Long> reportedAt = new HashMap<>();
 
     /**
-     * @param replicas those that serve; a rebuilt replica is a new object
+     * @param replicas the serving replicas; a rebuilt replica is a new object
      * @param interval zero: never; damage found by other readers is reported in any case
      */
     ReplicaScrubber(
@@ -55,18 +55,18 @@ final class ReplicaScrubber {
             Supplier<Collection<PartitionReplica>> replicas,
             Consumer<Command> reports,
             Duration interval,
-            IoThrottle pace,
+            IoThrottle throttle,
             LongSupplier nanoTime) {
         this.nodeId = nodeId;
         this.replicas = replicas;
         this.reports = reports;
         this.interval = interval;
-        this.pace = pace;
+        this.throttle = throttle;
         this.nanoTime = nanoTime;
     }
 
     /** Reads at most one replica. Returns when to run again. */
-    Duration pass(MetadataImage image) {
+    Duration run(MetadataImage image) {
         List<PartitionReplica> open = List.copyOf(replicas.get());
         verifiedAt.keySet().retainAll(open);
         damaged.retainAll(open);
@@ -74,11 +74,11 @@ final class ReplicaScrubber {
         damaged.removeIf(
                 replica -> replica.hasUnverifiedFiles() && replica.damage().isEmpty());
         reportedAt.keySet().retainAll(open);
-        open.forEach(replica -> replica.damage().ifPresent(found -> note(replica, found, image)));
+        open.forEach(replica -> replica.damage().ifPresent(found -> markDamaged(replica, found, image)));
         Optional<PartitionReplica> due = open.stream().filter(this::isDue).findFirst();
         due.ifPresent(replica -> verify(replica, image));
         damaged.forEach(replica -> report(replica, image));
-        return due.isPresent() ? Duration.ZERO : LOOK_AGAIN;
+        return due.isPresent() ? Duration.ZERO : POLL_INTERVAL;
     }
 
     private boolean isDue(PartitionReplica replica) {
@@ -90,18 +90,18 @@ final class ReplicaScrubber {
 
     private void verify(PartitionReplica replica, MetadataImage image) {
         try {
-            replica.verify(pace);
+            replica.verify(throttle);
         } catch (CorruptLogException e) {
-            note(replica, String.valueOf(e.getMessage()), image);
+            markDamaged(replica, String.valueOf(e.getMessage()), image);
         } catch (IOException | RuntimeException e) {
-            LOG.info("cannot scrub the replica of {}: {}", name(replica.id(), image), e.toString());
+            LOG.info("cannot scrub the replica of {}: {}", image.nameOf(replica.id()), e.toString());
         }
         verifiedAt.put(replica, nanoTime.getAsLong());
     }
 
-    private void note(PartitionReplica replica, String found, MetadataImage image) {
+    private void markDamaged(PartitionReplica replica, String found, MetadataImage image) {
         if (damaged.add(replica)) {
-            LOG.error("the replica of {} on this node is damaged: {}", name(replica.id(), image), found);
+            LOG.error("the replica of {} on this node is damaged: {}", image.nameOf(replica.id()), found);
         }
     }
 
@@ -113,20 +113,14 @@ final class ReplicaScrubber {
         long now = nanoTime.getAsLong();
         PartitionId id = replica.id();
         Long last = reportedAt.get(replica);
-        boolean justReported = last != null && now - last < REPORT_AGAIN.toNanos();
-        boolean othersHaveIt = image.topic(id.topicId())
+        boolean justReported = last != null && now - last < REPORT_INTERVAL.toNanos();
+        boolean replicated = image.topic(id.topicId())
                 .filter(topic ->
                         topic.partitions().get(id.partition()).replicas().size() > 1)
                 .isPresent();
-        if (!justReported && othersHaveIt && image.membership().reassignment(id).isEmpty()) {
+        if (!justReported && replicated && image.membership().reassignment(id).isEmpty()) {
             reportedAt.put(replica, now);
             reports.accept(Commands.rebuildReplica(id, nodeId));
         }
-    }
-
-    private static String name(PartitionId id, MetadataImage image) {
-        return image.topic(id.topicId())
-                .map(topic -> topic.name() + "/" + id.partition())
-                .orElse(id.toString());
     }
 }

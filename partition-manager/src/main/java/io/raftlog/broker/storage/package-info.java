@@ -1,4 +1,4 @@
-/** The data directory, the open replicas in it, and their retention, compaction and scrubbing. */
+/** The data directory, its free space, the open replicas in it, and their retention, compaction and scrubbing. */
 @NullMarked
 package io.raftlog.broker.storage;
 

@@ -10,11 +10,11 @@ import java.util.function.Predicate;
  *
  * <p>Immutable.
  *
- * @param producerId of all producers with this id, one after the other
- * @param epoch of the present producer: all earlier ones are refused
- * @param previousEpoch the epoch that the present producer itself had before; -1 for none (KIP-360, KIP-890)
- * @param previousProducerId the id used before this one, whose epochs were used up; -1 for none
- * @param number counts the transactions of this id; that of the latest one
+ * @param producerId shared by the successive producers with this transactional id
+ * @param epoch the epoch of the current producer; earlier epochs are fenced
+ * @param previousEpoch the epoch that the current producer had before its last bump; -1 for none (KIP-360, KIP-890)
+ * @param previousProducerId the id used before this one, whose epochs were exhausted; -1 for none
+ * @param number the sequence number of the id's latest transaction
  * @param partitions with records of the transaction; once it is decided, those that still lack their marker
  * @param offsets whether it has committed offsets; once it is decided, whether these are not settled yet
  * @param startedAtMs when it began; -1 before the first
@@ -76,20 +76,20 @@ public record Transaction(
                 nowMs);
     }
 
-    /** A producer may not use the highest epoch: it is left to fence the producer before it. */
+    /** Whether this is the last usable epoch. The highest one is reserved for fencing. */
     public static boolean isLast(short epoch) {
         return epoch >= Short.MAX_VALUE - 1;
     }
 
-    /** Whether the present producer had this identity before its latest one. It may not know yet that it has another. */
-    boolean wasOf(long oldProducerId, short oldEpoch) {
+    /** Whether the current producer had this identity before its last bump. It may not have received the new one yet. */
+    boolean isPreviousIdentity(long oldProducerId, short oldEpoch) {
         return previousEpoch != NO_EPOCH
                 && previousEpoch == oldEpoch
                 && oldProducerId == (epoch == 0 ? previousProducerId : producerId);
     }
 
     /** The same id with another producer, or another epoch of its producer. */
-    Transaction taken(long newProducerId, short newEpoch, short before, int newTimeoutMs, long nowMs) {
+    Transaction reinitialized(long newProducerId, short newEpoch, short before, int newTimeoutMs, long nowMs) {
         return new Transaction(
                 id,
                 newProducerId,
@@ -132,12 +132,12 @@ public record Transaction(
         return decided(Phase.PREPARE_ABORT, epoch, previousEpoch, nowMs);
     }
 
-    /** Its producer goes on with the next epoch, so that nothing late can have an effect on its next transaction. */
+    /** Decides the transaction and bumps the epoch, so that late requests cannot affect the next one. */
     Transaction ended(boolean commit, long nowMs) {
         return decided(commit ? Phase.PREPARE_COMMIT : Phase.PREPARE_ABORT, nextEpoch(), epoch, nowMs);
     }
 
-    /** Aborted in place of its producer, which is fenced by an epoch that no producer gets. */
+    /** Aborts the transaction, and fences its producer with an epoch that no producer gets. */
     Transaction abortedAndFenced(long nowMs) {
         return decided(Phase.PREPARE_ABORT, nextEpoch(), NO_EPOCH, nowMs);
     }
@@ -146,7 +146,7 @@ public record Transaction(
         return (short) Math.min(epoch + 1, Short.MAX_VALUE);
     }
 
-    /** As it is, but its producer goes on with another id, since the epochs of the present one are used up. */
+    /** Rotates the producer id, because the epochs of the current one are exhausted. */
     Transaction renewed(long newProducerId) {
         return new Transaction(
                 id,
@@ -180,10 +180,10 @@ public record Transaction(
                 .completeIfSettled();
     }
 
-    /** Without the partitions that have their marker, or were deleted. */
+    /** Removes the partitions that have their marker or were deleted. */
     Transaction without(Predicate<PartitionId> settled, boolean offsetsSettled) {
-        Set<PartitionId> left = new HashSet<>(partitions);
-        left.removeIf(settled);
+        Set<PartitionId> remaining = new HashSet<>(partitions);
+        remaining.removeIf(settled);
         return new Transaction(
                         id,
                         producerId,
@@ -193,7 +193,7 @@ public record Transaction(
                         timeoutMs,
                         phase,
                         number,
-                        left,
+                        remaining,
                         offsets && !offsetsSettled,
                         startedAtMs,
                         changedAtMs)

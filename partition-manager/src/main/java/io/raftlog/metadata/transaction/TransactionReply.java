@@ -2,7 +2,7 @@ package io.raftlog.metadata.transaction;
 
 import io.raftlog.protocol.Refusal;
 
-/** The answer to a command. */
+/** The reply to a transaction change. */
 public sealed interface TransactionReply {
     /** The producer may begin transactions with this identity. */
     record Begun(long producerId, short epoch) implements TransactionReply {}

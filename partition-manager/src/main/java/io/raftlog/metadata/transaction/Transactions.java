@@ -28,13 +28,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All transactional ids of a cluster. A command is decided when it is applied, in the order of the Raft log: so nothing
- * is ever pending, and a decision, once answered, is final.
+ * All transactional ids of a cluster. A command is decided when it is applied, in the order of the Raft log: so nothing is ever pending, and every reply is final.
  *
  * <p>Changed by the apply thread of the metadata group alone; any thread may read.
  */
 public final class Transactions {
-    /** Heap that an id takes apart from its text: the record, and its entries in the maps. */
+    /** The heap that an id needs besides its text: the record, and its entries in the maps. */
     private static final long ID_OVERHEAD_BYTES = 250;
 
     private static final TransactionReply DONE = new TransactionReply.Done();
@@ -54,12 +53,12 @@ public final class Transactions {
         all.forEach(this::put);
     }
 
-    /** Those of all ids, in no particular order. */
+    /** The latest transaction of each id, in no particular order. */
     public List<Transaction> all() {
         return List.copyOf(byId.values());
     }
 
-    /** Those that are decided, but lack markers. */
+    /** The transactions that are decided but lack markers. */
     public List<Transaction> ending() {
         return ending.stream()
                 .flatMap(id -> find(id).stream())
@@ -67,7 +66,7 @@ public final class Transactions {
                 .toList();
     }
 
-    /** Those that are open, or lack markers. */
+    /** The transactions that are open or lack markers. */
     public List<Transaction> unfinished() {
         return unfinished.stream()
                 .flatMap(id -> find(id).stream())
@@ -96,12 +95,12 @@ public final class Transactions {
     /**
      * Whether a producer has an open transaction that includes what it is about to write; changes nothing.
      *
-     * @param includes tells that of the open transaction
+     * @param includes tests whether the open transaction includes the write
      */
     public TransactionReply verify(String id, long producerId, short epoch, Predicate<Transaction> includes) {
-        Transaction now = byId.get(id);
-        return refusal(now, id, producerId, epoch)
-                .orElseGet(() -> now != null && now.phase() == Phase.ONGOING && includes.test(now)
+        Transaction current = byId.get(id);
+        return refusal(current, id, producerId, epoch)
+                .orElseGet(() -> current != null && current.phase() == Phase.ONGOING && includes.test(current)
                         ? DONE
                         : refused(
                                 ErrorCode.INVALID_TRANSACTION_STATE,
@@ -139,44 +138,49 @@ public final class Transactions {
 
     private TransactionReply begin(String id, BeginTransactions begin) {
         short epoch = (short) begin.getEpoch();
-        Transaction now = byId.get(id);
-        if (now == null) {
+        Transaction current = byId.get(id);
+        if (current == null) {
             return begun(
                     Transaction.ofNewProducer(id, begin.getNewProducerId(), begin.getTimeoutMs(), begin.getNowMs()));
         }
-        if (!mayBegin(begin, epoch, now)) {
-            return fenced(now, begin.getProducerId(), epoch);
+        if (!mayBegin(begin, epoch, current)) {
+            return fenced(current, begin.getProducerId(), epoch);
         }
-        if (now.phase().ending()) {
-            return stillEnding(now);
+        if (current.phase().ending()) {
+            return concurrentTransaction(current);
         }
-        if (now.phase() == Phase.ONGOING) {
-            // A producer that asks for its own next epoch gets it when it asks again (KIP-360).
-            boolean own = begin.getProducerId() == now.producerId() && epoch == now.epoch();
-            put(own ? now.ended(false, begin.getNowMs()) : now.abortedAndFenced(begin.getNowMs()));
-            return stillEnding(now);
+        if (current.phase() == Phase.ONGOING) {
+            // A producer that bumps its own epoch gets the new one when it retries (KIP-360).
+            boolean bumpsOwnEpoch = begin.getProducerId() == current.producerId() && epoch == current.epoch();
+            put(bumpsOwnEpoch ? current.ended(false, begin.getNowMs()) : current.abortedAndFenced(begin.getNowMs()));
+            return concurrentTransaction(current);
         }
-        if (epoch != NO_EPOCH && epoch != now.epoch() && now.epoch() != Short.MAX_VALUE) {
-            // It asks again, because the answer with its new epoch was lost.
-            return begun(now.taken(
-                    now.producerId(), now.epoch(), now.previousEpoch(), begin.getTimeoutMs(), begin.getNowMs()));
+        if (epoch != NO_EPOCH && epoch != current.epoch() && current.epoch() != Short.MAX_VALUE) {
+            // A retry: the response with the new epoch was lost.
+            return begun(current.reinitialized(
+                    current.producerId(),
+                    current.epoch(),
+                    current.previousEpoch(),
+                    begin.getTimeoutMs(),
+                    begin.getNowMs()));
         }
         return begun(
-                Transaction.isLast(now.epoch())
-                        ? now.taken(begin.getNewProducerId(), (short) 0, epoch, begin.getTimeoutMs(), begin.getNowMs())
-                        : now.taken(
-                                now.producerId(),
-                                (short) (now.epoch() + 1),
+                Transaction.isLast(current.epoch())
+                        ? current.reinitialized(
+                                begin.getNewProducerId(), (short) 0, epoch, begin.getTimeoutMs(), begin.getNowMs())
+                        : current.reinitialized(
+                                current.producerId(),
+                                (short) (current.epoch() + 1),
                                 epoch,
                                 begin.getTimeoutMs(),
                                 begin.getNowMs()));
     }
 
-    /** Whether a producer that had an epoch before still has the latest, or had it when it first asked for the next. */
-    private static boolean mayBegin(BeginTransactions begin, short epoch, Transaction now) {
+    /** Whether the producer is new, has the current epoch, or retries an epoch bump. */
+    private static boolean mayBegin(BeginTransactions begin, short epoch, Transaction current) {
         return begin.getProducerId() == NO_PRODUCER
-                || (begin.getProducerId() == now.producerId() && epoch == now.epoch())
-                || now.wasOf(begin.getProducerId(), epoch);
+                || (begin.getProducerId() == current.producerId() && epoch == current.epoch())
+                || current.isPreviousIdentity(begin.getProducerId(), epoch);
     }
 
     private TransactionReply begun(Transaction next) {
@@ -185,13 +189,13 @@ public final class Transactions {
     }
 
     private TransactionReply enlist(String id, EnlistPartitions enlist, Predicate<PartitionId> exists) {
-        Transaction now = byId.get(id);
-        Optional<TransactionReply> refused = refusal(now, id, enlist.getProducerId(), (short) enlist.getEpoch());
-        if (now == null || refused.isPresent()) {
+        Transaction current = byId.get(id);
+        Optional<TransactionReply> refused = refusal(current, id, enlist.getProducerId(), (short) enlist.getEpoch());
+        if (current == null || refused.isPresent()) {
             return refused.orElseThrow();
         }
-        if (now.phase().ending()) {
-            return stillEnding(now);
+        if (current.phase().ending()) {
+            return concurrentTransaction(current);
         }
         Set<PartitionId> partitions = PartitionIds.fromProto(enlist.getPartitionsList());
         Optional<PartitionId> missing =
@@ -199,82 +203,86 @@ public final class Transactions {
         if (missing.isPresent()) {
             return refused(ErrorCode.UNKNOWN_PARTITION, "partition " + missing.get() + " was deleted");
         }
-        put(now.with(partitions, enlist.getOffsets(), enlist.getNowMs()));
+        put(current.with(partitions, enlist.getOffsets(), enlist.getNowMs()));
         return DONE;
     }
 
     private TransactionReply decide(String id, DecideTransaction decide) {
-        Transaction now = byId.get(id);
-        Optional<TransactionReply> refused = refusal(now, id, decide.getProducerId(), (short) decide.getEpoch());
-        if (now == null || refused.isPresent()) {
+        Transaction current = byId.get(id);
+        Optional<TransactionReply> refused = refusal(current, id, decide.getProducerId(), (short) decide.getEpoch());
+        if (current == null || refused.isPresent()) {
             return refused.orElseThrow();
         }
-        if (now.phase() == Phase.ONGOING) {
-            put(decide.getCommit() ? now.committed(decide.getNowMs()) : now.aborted(decide.getNowMs()));
+        if (current.phase() == Phase.ONGOING) {
+            put(decide.getCommit() ? current.committed(decide.getNowMs()) : current.aborted(decide.getNowMs()));
             return DONE;
         }
-        if (now.phase() == (decide.getCommit() ? Phase.PREPARE_COMMIT : Phase.PREPARE_ABORT)) {
-            return stillEnding(now);
+        if (current.phase() == (decide.getCommit() ? Phase.PREPARE_COMMIT : Phase.PREPARE_ABORT)) {
+            return concurrentTransaction(current);
         }
-        return now.phase() == complete(decide.getCommit()) ? DONE : impossible(now, decide.getCommit());
+        return current.phase() == complete(decide.getCommit()) ? DONE : invalidState(current, decide.getCommit());
     }
 
     private TransactionReply end(String id, EndTransaction end) {
         short epoch = (short) end.getEpoch();
-        Transaction now = byId.get(id);
-        boolean again = now != null && now.wasOf(end.getProducerId(), epoch);
-        Optional<TransactionReply> refused = again ? Optional.empty() : refusal(now, id, end.getProducerId(), epoch);
-        if (now == null || refused.isPresent()) {
+        Transaction current = byId.get(id);
+        boolean retry = current != null && current.isPreviousIdentity(end.getProducerId(), epoch);
+        Optional<TransactionReply> refused =
+                retry ? Optional.empty() : refusal(current, id, end.getProducerId(), epoch);
+        if (current == null || refused.isPresent()) {
             return refused.orElseThrow();
         }
-        if (now.phase().ending()) {
-            return stillEnding(now);
+        if (current.phase().ending()) {
+            return concurrentTransaction(current);
         }
-        Transaction ended = now;
-        if (!again) {
-            // Also without a transaction: the producer does not know whether its first batch has begun one.
-            if (end.getCommit() && now.phase() != Phase.ONGOING) {
-                return impossible(now, true);
+        Transaction ended = current;
+        if (!retry) {
+            // An abort needs no open transaction, because the producer cannot know whether its first batch opened one.
+            if (end.getCommit() && current.phase() != Phase.ONGOING) {
+                return invalidState(current, true);
             }
-            ended = now.ended(end.getCommit(), end.getNowMs());
+            ended = current.ended(end.getCommit(), end.getNowMs());
             put(ended);
-        } else if (now.phase() != complete(end.getCommit())) {
-            // A late copy; or the transaction has timed out. In Kafka, this is the error since KAFKA-20785.
-            return now.phase() == Phase.COMPLETE_COMMIT
-                    ? impossible(now, false)
-                    : fenced(now, end.getProducerId(), epoch);
+        } else if (current.phase() != complete(end.getCommit())) {
+            // The request is a late duplicate, or the transaction has timed out. Kafka returns this error since
+            // KAFKA-20785.
+            return current.phase() == Phase.COMPLETE_COMMIT
+                    ? invalidState(current, false)
+                    : fenced(current, end.getProducerId(), epoch);
         }
         if (ended.epoch() != Short.MAX_VALUE) {
             return new TransactionReply.Begun(ended.producerId(), ended.epoch());
         }
-        // The markers need the old producer id. The producer asks again, and gets the new one when they are written.
-        return ended.phase().ending() ? stillEnding(ended) : begun(ended.renewed(end.getNewProducerId()));
+        // The markers need the old producer id. The producer retries, and gets the new id once they are written.
+        return ended.phase().ending() ? concurrentTransaction(ended) : begun(ended.renewed(end.getNewProducerId()));
     }
 
     private static Phase complete(boolean commit) {
         return commit ? Phase.COMPLETE_COMMIT : Phase.COMPLETE_ABORT;
     }
 
-    private static TransactionReply impossible(Transaction now, boolean commit) {
+    private static TransactionReply invalidState(Transaction current, boolean commit) {
         return refused(
                 ErrorCode.INVALID_TRANSACTION_STATE,
-                "transactional id " + now.id() + " cannot " + (commit ? "commit" : "abort") + " in state "
-                        + now.phase());
+                "transactional id " + current.id() + " cannot " + (commit ? "commit" : "abort") + " in state "
+                        + current.phase());
     }
 
     private TransactionReply finish(String id, TransactionFinished finished) {
-        Transaction now = byId.get(id);
-        if (now != null && now.number() == finished.getNumber() && now.phase().ending()) {
-            put(now.without(PartitionIds.fromProto(finished.getPartitionsList())::contains, finished.getOffsets()));
+        Transaction current = byId.get(id);
+        if (current != null
+                && current.number() == finished.getNumber()
+                && current.phase().ending()) {
+            put(current.without(PartitionIds.fromProto(finished.getPartitionsList())::contains, finished.getOffsets()));
         }
         return DONE;
     }
 
     private TransactionReply timeOut(String id, TimeOutTransaction timeOut) {
-        Transaction now = byId.get(id);
-        if (now != null && now.number() == timeOut.getNumber() && now.phase() == Phase.ONGOING) {
-            // Not as fenced: its producer may find out, and go on with the next transaction.
-            put(now.ended(false, timeOut.getNowMs()));
+        Transaction current = byId.get(id);
+        if (current != null && current.number() == timeOut.getNumber() && current.phase() == Phase.ONGOING) {
+            // The producer is not fenced: it may abort and continue with the next transaction.
+            put(current.ended(false, timeOut.getNowMs()));
         }
         return DONE;
     }
@@ -282,7 +290,8 @@ public final class Transactions {
     private TransactionReply forget(ForgetTransactionalIds forget) {
         for (long producerId : forget.getProducerIdsList()) {
             ofProducer(producerId)
-                    .filter(now -> !now.phase().unfinished() && now.changedAtMs() <= forget.getUnusedSinceMs())
+                    .filter(current ->
+                            !current.phase().unfinished() && current.changedAtMs() <= forget.getUnusedSinceMs())
                     .ifPresent(unused -> {
                         byId.remove(unused.id());
                         ids.remove(producerId);
@@ -316,26 +325,26 @@ public final class Transactions {
     }
 
     private static Optional<TransactionReply> refusal(
-            @Nullable Transaction now, String id, long producerId, short epoch) {
-        if (now == null || now.producerId() != producerId) {
+            @Nullable Transaction current, String id, long producerId, short epoch) {
+        if (current == null || current.producerId() != producerId) {
             return Optional.of(refused(
                     ErrorCode.UNKNOWN_PRODUCER,
                     "producer " + producerId + " does not have the transactional id " + id));
         }
-        return now.epoch() == epoch ? Optional.empty() : Optional.of(fenced(now, producerId, epoch));
+        return current.epoch() == epoch ? Optional.empty() : Optional.of(fenced(current, producerId, epoch));
     }
 
-    private static TransactionReply fenced(Transaction now, long producerId, short epoch) {
+    private static TransactionReply fenced(Transaction current, long producerId, short epoch) {
         return refused(
                 ErrorCode.STALE_PRODUCER_EPOCH,
                 "producer %d has epoch %d of transactional id %s, which producer %d has taken with epoch %d"
-                        .formatted(producerId, epoch, now.id(), now.producerId(), now.epoch()));
+                        .formatted(producerId, epoch, current.id(), current.producerId(), current.epoch()));
     }
 
-    private static TransactionReply stillEnding(Transaction now) {
+    private static TransactionReply concurrentTransaction(Transaction current) {
         return refused(
                 ErrorCode.TRANSACTION_ENDING,
-                "the last transaction of " + now.id() + " has not ended in all its partitions");
+                "the last transaction of " + current.id() + " has not ended in all its partitions");
     }
 
     private static TransactionReply refused(ErrorCode code, String message) {

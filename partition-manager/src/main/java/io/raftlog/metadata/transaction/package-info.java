@@ -1,5 +1,5 @@
 /**
- * The coordinator of transactions: a state machine in the metadata group. Every node has a copy, and the leaders of
+ * The transaction coordinator: a state machine in the metadata group. Every node has a copy, and the leaders of
  * partitions write the markers of transactions that they see decided there.
  */
 @NullMarked

@@ -19,7 +19,7 @@ import net.jqwik.api.Provide;
 
 /** A node starts with exactly those addresses that gRPC can connect to, under the same host name. */
 class DialableHostsProperties {
-    private static final Map<String, String> NEWCOMER =
+    private static final Map<String, String> JOINING_NODE =
             Map.of("cluster.id", "c", "node.id", "3", "data.dir", "d", "cluster.nodes", "1@127.0.0.1:9501");
 
     /** Settings with an address to connect to, each on its own; %s is the address. */
@@ -32,7 +32,7 @@ class DialableHostsProperties {
             "peer.routes", "10.0.0.2:9501=%s");
 
     @Property
-    void whatANodeTakesForAnAddressIsWhatGrpcTakesForOne(
+    void aNodeAcceptsExactlyTheAddressesThatGrpcAccepts(
             @ForAll("settings") String key, @ForAll("addresses") String address) {
         Optional<NodeConfig> config = config(key, String.format(SETTINGS.get(key), address));
 
@@ -43,9 +43,9 @@ class DialableHostsProperties {
 
     private static Optional<NodeConfig> config(String key, String value) {
         try {
-            var settings = new HashMap<>(NEWCOMER);
+            var settings = new HashMap<>(JOINING_NODE);
             if (key.equals("cluster.nodes")) {
-                // Other machines must not be told of a loopback address, which is the default.
+                // The default is a loopback address, which must not be advertised to other machines.
                 settings.putAll(Map.of("advertised", "here:9401", "raft.advertised", "here:9501"));
             }
             settings.put(key, value);

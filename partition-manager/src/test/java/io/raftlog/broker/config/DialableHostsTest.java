@@ -12,13 +12,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What an operator is told about a host that clients or other nodes cannot connect to. */
+/** The errors for a host that clients or other nodes cannot connect to. */
 class DialableHostsTest {
-    private static final String OF_NAMES = "a name has letters, digits and inner hyphens, with single dots between its"
-            + " parts, of which the last begins with a letter";
+    private static final String HOST_NAME_RULE =
+            "a name has letters, digits and inner hyphens, with single dots between its"
+                    + " parts, of which the last begins with a letter";
     private static final Map<String, String> FOUNDER = Map.of(
             "cluster.id", "c", "node.id", "1", "data.dir", "d", "cluster.nodes", "1@127.0.0.1:9501,2@127.0.0.1:9502");
-    private static final Map<String, String> NEWCOMER = Map.of(
+    private static final Map<String, String> JOINING_NODE = Map.of(
             "cluster.id", "c", "node.id", "3", "data.dir", "d", "cluster.nodes", "1@127.0.0.1:9501,2@127.0.0.1:9502");
 
     @ParameterizedTest
@@ -39,7 +40,7 @@ class DialableHostsTest {
         assertThat(refusal.code()).isEqualTo(ErrorCode.CONFIG_BROKEN);
         assertThat(refusal.message())
                 .startsWith("--set: Invalid value " + value + " for configuration " + key + ": ")
-                .contains("no connection can be made to the host", OF_NAMES);
+                .contains("no connection can be made to the host", HOST_NAME_RULE);
         assertThat(refusal.hint()).isEqualTo("see its range: raftlog config explain " + key);
     }
 
@@ -56,7 +57,7 @@ class DialableHostsTest {
         "cluster.nodes, 1@bad host:9501, is not host:port",
         "peer.routes, host:9501=host:0, the port is 0",
     })
-    void soIsWhatIsNoAddressAtAll(String key, String value, String reason) {
+    void aMalformedAddressIsRefusedWithItsKeyAndTheReason(String key, String value, String reason) {
         Refusal refusal = refusal(FOUNDER, Map.of(key, value));
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.CONFIG_BROKEN);
@@ -75,21 +76,21 @@ class DialableHostsTest {
         "raft.listen, a_b:9501, raft.advertised, other nodes, no connection can be made to the host",
         "raft.advertised, 0.0.0.0:9501, raft.advertised, other nodes, the wildcard address",
     })
-    void whatANodeListensOnMustDoForOthersUnlessTheyAreToldOfAnother(
-            String key, String value, String toSet, String whom, String reason) {
-        Refusal refusal = refusal(NEWCOMER, Map.of(key, value));
+    void aListenAddressMustBeDialableUnlessAnotherIsAdvertised(
+            String key, String value, String toSet, String audience, String reason) {
+        Refusal refusal = refusal(JOINING_NODE, Map.of(key, value));
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.CONFIG_BROKEN);
         assertThat(refusal.message())
-                .startsWith(
-                        "--set: " + key + " is the address that " + whom + " are told, \"" + value + "\": " + reason);
-        assertThat(refusal.hint()).isEqualTo("set " + toSet + " to the host and port that " + whom + " reach");
+                .startsWith("--set: " + key + " is the address that is advertised to " + audience + ", \"" + value
+                        + "\": " + reason);
+        assertThat(refusal.hint()).isEqualTo("set " + toSet + " to the host and port that " + audience + " reach");
     }
 
     @Test
-    void thisMachineMayKnowItselfByANameThatOthersAreNotTold() throws Exception {
+    void aListenAddressThatIsNotAdvertisedNeedNotBeDialable() throws Exception {
         NodeConfig config = NodeConfig.of(with(
-                NEWCOMER,
+                JOINING_NODE,
                 Map.of(
                         "listen", "a_b:9401",
                         "advertised", "a-b:9401",
@@ -101,7 +102,7 @@ class DialableHostsTest {
     }
 
     @Test
-    void whereAFounderListensForNodesIsNotWhatTheyAreTold() throws Exception {
+    void aFounderAdvertisesItsEntryInClusterNodes() throws Exception {
         NodeConfig config = NodeConfig.of(with(FOUNDER, Map.of("raft.listen", "a_b:9501")));
 
         assertThat(config.addresses().raftAdvertised()).isEqualTo(new NodeAddress("127.0.0.1", 9501));

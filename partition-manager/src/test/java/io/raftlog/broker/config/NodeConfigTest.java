@@ -3,9 +3,6 @@ package io.raftlog.broker.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -19,18 +16,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.slf4j.LoggerFactory;
 
 class NodeConfigTest {
-    private static final Map<String, String> LEAST = Map.of(
+    private static final Map<String, String> MINIMAL = Map.of(
             "cluster.id", "c", "node.id", "1", "data.dir", "d", "cluster.nodes", "1@127.0.0.1:9501,2@127.0.0.1:9502");
 
     @TempDir
     private Path folder;
 
     @Test
-    void whatIsNotSetHasItsDefault() throws Exception {
-        NodeConfig config = NodeConfig.of(LEAST);
+    void unsetKeysHaveTheirDefaults() throws Exception {
+        NodeConfig config = NodeConfig.of(MINIMAL);
 
         assertThat(config.addresses().listen()).isEqualTo(new NodeAddress("127.0.0.1", 9401));
         assertThat(config.addresses().advertised()).isEmpty();
@@ -40,7 +36,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void aLaterSourceWinsAndItsPlaceIsKept() throws Exception {
+    void aLaterSourceWinsAndIsRecorded() throws Exception {
         Path file = write("default.partitions=1", "segment.bytes = 2097152", "# a comment", "", "node.id: 1");
 
         NodeConfig config = NodeConfig.load(
@@ -56,10 +52,10 @@ class NodeConfigTest {
     }
 
     @Test
-    void anUnknownKeyIsRefusedWithItsPlaceAndTheKeyThatWasMeant() throws Exception {
+    void anUnknownKeyIsRefusedWithItsSourceAndASuggestion() throws Exception {
         Path file = write("# mine", "segment.byts=1");
 
-        Refusal refusal = refusal(file, Map.of(), LEAST);
+        Refusal refusal = refusal(file, Map.of(), MINIMAL);
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.CONFIG_BROKEN);
         assertThat(refusal.message()).contains(file + ":2").contains("segment.byts");
@@ -67,25 +63,8 @@ class NodeConfigTest {
     }
 
     @Test
-    void aKeyOfAnEarlierVersionIsIgnoredAndNamedInTheLog() throws Exception {
-        Path file = write("metadata.timeout.ms=500", "segment.bytes=2097152");
-        var log = new ListAppender<ILoggingEvent>();
-        Logger logger = (Logger) LoggerFactory.getLogger(ConfigSource.class);
-        log.start();
-        logger.addAppender(log);
-
-        NodeConfig config = NodeConfig.load(file, Map.of(), LEAST);
-        logger.detachAppender(log);
-
-        assertThat(config.storage().segmentBytes()).isEqualTo(2 << 20);
-        assertThat(log.list)
-                .extracting(ILoggingEvent::getFormattedMessage)
-                .containsExactly(file + ":1: metadata.timeout.ms has no effect any more; remove it");
-    }
-
-    @Test
     void anEnvironmentVariableThatIsNearlyAKeyIsRefused() {
-        Refusal refusal = refusal(null, Map.of("RAFTLOG_NODE_IDD", "1"), LEAST);
+        Refusal refusal = refusal(null, Map.of("RAFTLOG_NODE_IDD", "1"), MINIMAL);
 
         assertThat(refusal.message()).contains("RAFTLOG_NODE_IDD");
         assertThat(refusal.hint()).contains("node.id");
@@ -95,14 +74,14 @@ class NodeConfigTest {
     void aKeyThatIsSetTwiceInAFileIsRefused() throws Exception {
         Path file = write("node.id=1", "node.id=2");
 
-        assertThat(refusal(file, Map.of(), LEAST).message())
+        assertThat(refusal(file, Map.of(), MINIMAL).message())
                 .contains(file + ":2")
                 .contains("line 1");
     }
 
     @Test
-    void aFileThatIsNotThereIsNamed() {
-        assertThat(refusal(folder.resolve("none"), Map.of(), LEAST).message()).contains("none");
+    void aMissingFileIsNamed() {
+        assertThat(refusal(folder.resolve("none"), Map.of(), MINIMAL).message()).contains("none");
     }
 
     @ParameterizedTest
@@ -128,7 +107,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void anAnswerThatTheMemoryForAnswersNeverHoldsIsRefused() {
+    void aFetchSizeAboveTheFetchMemoryIsRefused() {
         Map<String, String> values = with("fetch.max.bytes", "8388609");
         values.put("fetch.memory.bytes", "8388608");
 
@@ -154,14 +133,14 @@ class NodeConfigTest {
     @ParameterizedTest
     @CsvSource({"cluster.id", "node.id", "data.dir", "cluster.nodes"})
     void aKeyWithoutDefaultMustBeSet(String key) {
-        Map<String, String> values = new HashMap<>(LEAST);
+        Map<String, String> values = new HashMap<>(MINIMAL);
         values.remove(key);
 
         assertThat(refusal(null, Map.of(), values).message()).contains("lacks " + key);
     }
 
     @Test
-    void aNodeThatIsNotAmongTheNodesItIsToldOfJoinsThemAndMustBeReachable() throws Exception {
+    void aJoiningNodeMustAdvertiseAReachableRaftAddress() throws Exception {
         Map<String, String> values = with("node.id", "3");
         values.put("raft.listen", "0.0.0.0:9503");
 
@@ -177,14 +156,14 @@ class NodeConfigTest {
         "rl1, 0.0.0.0, rl1",
         "rl1.example.org, 0.0.0.0, rl1.example.org",
     })
-    void itsPlaceInClusterNodesSaysWhereANodeListens(String host, String bound, String told) throws Exception {
+    void addressesDefaultToTheEntryInClusterNodes(String host, String bound, String advertised) throws Exception {
         NodeConfig.Addresses addresses =
                 NodeConfig.of(with("cluster.nodes", "1@" + host + ":9601")).addresses();
 
         assertThat(addresses.raftListen()).isEqualTo(new NodeAddress(bound, 9601));
-        assertThat(addresses.raftAdvertised()).isEqualTo(new NodeAddress(told, 9601));
+        assertThat(addresses.raftAdvertised()).isEqualTo(new NodeAddress(advertised, 9601));
         assertThat(addresses.listen()).isEqualTo(new NodeAddress(bound, 9401));
-        assertThat(addresses.advertised().orElse(addresses.listen())).isEqualTo(new NodeAddress(told, 9401));
+        assertThat(addresses.advertised().orElse(addresses.listen())).isEqualTo(new NodeAddress(advertised, 9401));
     }
 
     @ParameterizedTest
@@ -196,7 +175,7 @@ class NodeConfigTest {
         "4, raft.advertised, 127.0.0.1:9501, raft.advertised",
         "4, node.id, 4, raft.advertised",
     })
-    void aLoopbackAddressIsNotToldToOtherMachines(String node, String key, String value, String toSet) {
+    void aLoopbackAddressIsNotAdvertisedToOtherMachines(String node, String key, String value, String toSet) {
         Map<String, String> values = with("cluster.nodes", "1@rl1:9501,2@rl2:9501,3@rl3:9501");
         values.put("node.id", node);
         values.put(key, value);
@@ -204,7 +183,7 @@ class NodeConfigTest {
         Refusal refusal = refusal(null, Map.of(), values);
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.CONFIG_BROKEN);
-        assertThat(refusal.message()).contains("on the machines of the other nodes, that is themselves");
+        assertThat(refusal.message()).contains("other machines cannot reach a loopback address");
         assertThat(refusal.hint()).startsWith("set " + toSet + " to");
     }
 
@@ -218,14 +197,14 @@ class NodeConfigTest {
     }
 
     @Test
-    void everyKeySaysWhatItIsFor() {
+    void everyKeyIsDocumented() {
         assertThat(NodeConfig.definitions().configKeys().values())
                 .isNotEmpty()
                 .allSatisfy(key -> assertThat(key.documentation).endsWith("."));
     }
 
     private static Map<String, String> with(String key, String value) {
-        Map<String, String> values = new HashMap<>(LEAST);
+        Map<String, String> values = new HashMap<>(MINIMAL);
         values.put(key, value);
         return values;
     }

@@ -73,7 +73,7 @@ class CrashLoopGuardTest {
     }
 
     @Test
-    void anEntryThatCannotBeAppliedKeepsTheNodeDownAtOnceAndForGood() {
+    void oneEntryThatCannotBeAppliedKeepsTheNodeDown() {
         halted(0, "writing the Raft log failed");
         halted(60, ErrorCode.ENTRY_INAPPLICABLE, "apply of entry (t:2, i:7) failed");
 

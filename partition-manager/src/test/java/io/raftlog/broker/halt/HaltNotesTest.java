@@ -24,13 +24,13 @@ class HaltNotesTest {
     private Path directory;
 
     @Test
-    void aNodeThatNeverStoppedItselfHasNoNotes() throws Exception {
+    void aNodeThatNeverHaltedHasNoNotes() throws Exception {
         assertThat(HaltNotes.open(directory, 2).all()).isEmpty();
         assertThat(HaltNotes.in(directory.resolve("elsewhere"))).isEmpty();
     }
 
     @Test
-    void aNoteComesBackAsItWasWritten() throws Exception {
+    void aNoteRoundTrips() throws Exception {
         HaltNote written =
                 HaltNotes.open(directory, 2).write(GROUP, "writing the Raft log failed\nat: once", forceFailed);
 
@@ -57,7 +57,7 @@ class HaltNotesTest {
     }
 
     @Test
-    void aTornNoteTakesNoOtherWithIt() throws Exception {
+    void aTornNoteDoesNotDamageOthers() throws Exception {
         HaltNotes notes = HaltNotes.open(directory, 2);
         HaltNote first = notes.write(null, "first", forceFailed);
         notes.write(null, "second", forceFailed);
@@ -71,7 +71,7 @@ class HaltNotesTest {
     }
 
     @Test
-    void aNoteOfALaterVersionIsLeftOut() throws Exception {
+    void aNoteOfALaterVersionIsSkipped() throws Exception {
         HaltNotes notes = HaltNotes.open(directory, 2);
         notes.write(null, "first", forceFailed);
         Files.writeString(notes.file(), Files.readString(notes.file()).replace("raftlog-halted 1", "raftlog-halted 2"));
@@ -80,7 +80,7 @@ class HaltNotesTest {
     }
 
     @Test
-    void theCodeTellsAFullDiskFromOneThatFailsAndFromADefect() throws Exception {
+    void theCodeDistinguishesAFullDiskAFailedDiskAndADefect() throws Exception {
         HaltNotes notes = HaltNotes.open(directory, 2);
         IOException full = new IOException("f at byte 7", new IOException("No space left on device"));
         FileSystemException fullToo = new FileSystemException("f", null, "No space left on device");

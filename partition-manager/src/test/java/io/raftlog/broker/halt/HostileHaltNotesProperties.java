@@ -40,7 +40,7 @@ class HostileHaltNotesProperties {
     }
 
     @Property(tries = 100)
-    void whateverTheFileHoldsTheNextNoteIsKept(@ForAll("files") byte[] bytes) throws IOException {
+    void aNoteCanBeWrittenToAnyDamagedFile(@ForAll("files") byte[] bytes) throws IOException {
         Files.write(directory.resolve(HaltNotes.FILE), bytes);
 
         HaltNotes notes = HaltNotes.open(directory, 2);
@@ -52,19 +52,19 @@ class HostileHaltNotesProperties {
     }
 
     @Property
-    void aGarbledNoteIsANoteOrNone(@ForAll("notes") byte[] bytes) {
+    void aGarbledNoteIsParsedOrSkipped(@ForAll("notes") byte[] bytes) {
         assertThat(HaltNoteFormat.parse(new String(bytes, UTF_8))).isNotNull();
     }
 
     @Property(tries = 200)
-    void whateverTheReasonIsItComesBack(@ForAll String reason, @ForAll String cause) throws IOException {
+    void anyReasonRoundTrips(@ForAll String reason, @ForAll String cause) throws IOException {
         HaltNote note = HaltNotes.open(directory, 2).write(null, reason.repeat(20), new IOException(cause.repeat(20)));
 
         assertThat(HaltNotes.in(directory)).containsExactly(note);
     }
 
     @Example
-    void aFileThatHasBecomeHugeIsNotReadIntoMemory() throws IOException {
+    void aHugeFileIsNotReadIntoMemory() throws IOException {
         HaltNotes notes = HaltNotes.open(directory, 2);
         HaltNote note = notes.write(null, "full", new IOException("No space left on device"));
         try (var file = new RandomAccessFile(notes.file().toFile(), "rw")) {

@@ -33,7 +33,7 @@ class DataDirectoryTest {
     }
 
     @Test
-    void theDirectoryOfAnotherClusterNodeOrFoundationIsRefusedNamingBoth() throws Exception {
+    void aDirectoryWithAnotherClusterNodeOrFoundersIsRefusedWithBothValues() throws Exception {
         DataDirectory.open(config(Map.of())).close();
 
         assertThat(refusal(Map.of("cluster.id", "other")).message())
@@ -50,22 +50,22 @@ class DataDirectoryTest {
     void aDirectoryOfANewerFormatIsRefused() throws Exception {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
-        Files.writeString(identity, Files.readString(identity).replace("format=3", "format=4"));
+        Files.writeString(identity, Files.readString(identity).replace("format=4", "format=5"));
 
         assertThat(refusal(Map.of()).message())
                 .contains(identity.toString())
-                .contains("format 4")
-                .contains("understands 3");
+                .contains("format 5")
+                .contains("understands 4");
     }
 
     @Test
-    void aDirectoryOfAnEarlierFormatIsRefusedAndLeftAsItIs() throws Exception {
+    void aDirectoryOfAnEarlierFormatIsRefusedAndLeftUnchanged() throws Exception {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
-        Files.writeString(identity, Files.readString(identity).replace("format=3", "format=2"));
+        Files.writeString(identity, Files.readString(identity).replace("format=4", "format=3"));
 
-        assertThat(refusal(Map.of()).toString()).contains("format 2", "raftlog backup", "raftlog restore");
-        assertThat(identity).content().contains("format=2");
+        assertThat(refusal(Map.of()).toString()).contains("format 3", "raftlog backup", "raftlog restore");
+        assertThat(identity).content().contains("format=3");
     }
 
     @Test
@@ -73,7 +73,7 @@ class DataDirectoryTest {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
 
-        Files.writeString(identity, "format=3\n");
+        Files.writeString(identity, "format=4\n");
         assertThat(refusal(Map.of()).message()).contains("damaged");
 
         Files.delete(identity);

@@ -1,8 +1,11 @@
 package io.raftlog.broker.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +38,7 @@ class DiskSpaceGuardTest {
     }
 
     @Test
-    void withSpaceEnoughNothingIsRefusedAndTheBallastIsReserved() throws Exception {
+    void withEnoughSpaceNothingIsRefusedAndTheBallastIsReserved() throws Exception {
         DiskSpaceGuard guard = open();
 
         assertThat(guard.refusal()).isEmpty();
@@ -43,11 +46,11 @@ class DiskSpaceGuardTest {
     }
 
     @Test
-    void belowTheLimitNewRecordsAreRefusedUntilThereIsClearlyMore() throws Exception {
+    void belowTheLimitRecordsAreRefusedUntilTheResumeLimitIsReached() throws Exception {
         DiskSpaceGuard guard = open();
 
         disk.freeWithoutFiles = 103 * MIB;
-        guard.look();
+        guard.check();
         assertThat(guard.refusal()).hasValueSatisfying(refusal -> {
             assertThat(refusal.code()).isEqualTo(ErrorCode.STORAGE_FULL);
             assertThat(refusal.code().retriable()).isTrue();
@@ -55,25 +58,25 @@ class DiskSpaceGuardTest {
             assertThat(refusal.hint()).contains("disk.free.min.bytes", "df -h");
         });
         disk.freeWithoutFiles = 108 * MIB;
-        guard.look();
+        guard.check();
         assertThat(guard.low()).isTrue();
         disk.freeWithoutFiles = 120 * MIB;
-        guard.look();
+        guard.check();
 
         assertThat(guard.refusal()).isEmpty();
     }
 
     @Test
-    void theCloserTheLimitTheSoonerIsTheNextLook() throws Exception {
+    void checksAreMoreFrequentNearTheLimit() throws Exception {
         DiskSpaceGuard guard = open();
-        var relaxed = guard.look();
+        var usualInterval = guard.check();
         disk.freeWithoutFiles = 200 * MIB;
 
-        assertThat(guard.look()).isLessThan(relaxed);
+        assertThat(guard.check()).isLessThan(usualInterval);
     }
 
     @Test
-    void aFullDiskGetsItsBallastBackSoThatTheNodeCanStart() throws Exception {
+    void theBallastIsReleasedSoThatANodeCanStartOnAFullDisk() throws Exception {
         new Ballast(directory).reserve(10 * MIB);
         disk.freeWithoutFiles = 10 * MIB;
         assertThat(disk.free()).isZero();
@@ -88,23 +91,21 @@ class DiskSpaceGuardTest {
     void withoutSpaceAndWithoutBallastTheNodeStaysDown() throws Exception {
         disk.freeWithoutFiles = 3 * MIB;
 
-        var opened = DiskSpaceGuard.open(directory, disk, LIMITS);
+        Refusal refusal =
+                catchThrowableOfType(NodeStartException.class, this::open).refusal();
 
-        assertThat(opened.guard()).isEmpty();
-        assertThat(opened.refusal()).hasValueSatisfying(refusal -> {
-            assertThat(refusal.code()).isEqualTo(ErrorCode.STORAGE_FULL);
-            assertThat(refusal.message()).contains("3.0 MiB left", "8.0 MiB to start");
-        });
+        assertThat(refusal.code()).isEqualTo(ErrorCode.STORAGE_FULL);
+        assertThat(refusal.message()).contains("3.0 MiB left", "8.0 MiB to start");
     }
 
     @Test
-    void theBallastComesBackWithTheSpace() throws Exception {
+    void theBallastIsRestoredOnceThereIsSpace() throws Exception {
         disk.freeWithoutFiles = 90 * MIB;
         DiskSpaceGuard guard = open();
         assertThat(directory.resolve(Ballast.FILE)).doesNotExist();
 
         disk.freeWithoutFiles = 300 * MIB;
-        guard.look();
+        guard.check();
 
         assertThat(directory.resolve(Ballast.FILE)).hasSize(4 * MIB);
     }
@@ -121,7 +122,7 @@ class DiskSpaceGuardTest {
         assertThat(SpaceLimits.of(0, 16 * MIB, 64 * MIB).startBytes()).isLessThan(8 * MIB);
     }
 
-    private DiskSpaceGuard open() throws IOException {
-        return DiskSpaceGuard.open(directory, disk, LIMITS).guard().orElseThrow();
+    private DiskSpaceGuard open() throws Exception {
+        return DiskSpaceGuard.open(directory, disk, LIMITS);
     }
 }

@@ -30,9 +30,9 @@ import net.jqwik.api.lifecycle.BeforeTry;
 
 /** Damaged configurations and identity files: each is valid, or is refused with the name of the file. */
 class HostileTextFilesProperties {
-    private static final Map<String, String> LEAST = Map.of(
+    private static final Map<String, String> MINIMAL = Map.of(
             "cluster.id", "c", "node.id", "1", "data.dir", "d", "cluster.nodes", "1@127.0.0.1:9501,2@127.0.0.1:9502");
-    private static final String SOUND = """
+    private static final String VALID = """
             # mine
             cluster.id=c
             node.id = 1
@@ -63,7 +63,7 @@ class HostileTextFilesProperties {
     }
 
     @Property
-    void aGarbledConfigurationIsOneOrRefused(@ForAll("configurations") byte[] bytes) throws Exception {
+    void aGarbledConfigurationIsParsedOrRefused(@ForAll("configurations") byte[] bytes) throws Exception {
         Path file = Files.write(folder.resolve("node.properties"), bytes);
 
         Optional<Refusal> refusal = refusal(() -> NodeConfig.load(file, Map.of(), Map.of()));
@@ -72,9 +72,9 @@ class HostileTextFilesProperties {
     }
 
     @Property
-    void whateverAKeyIsSetToItIsAValueOrRefusedByTheKeysName(@ForAll("keys") String key, @ForAll("values") String value)
+    void anyValueIsParsedOrRefusedWithItsKey(@ForAll("keys") String key, @ForAll("values") String value)
             throws Exception {
-        var settings = new HashMap<>(LEAST);
+        var settings = new HashMap<>(MINIMAL);
         settings.put(key, value);
 
         Optional<Refusal> refusal = refusal(() -> NodeConfig.of(settings));
@@ -86,10 +86,10 @@ class HostileTextFilesProperties {
     }
 
     @Property(tries = 300)
-    void aGarbledIdentityIsOneOrRefused(@ForAll("identities") byte[] bytes) throws Exception {
+    void aGarbledIdentityIsParsedOrRefused(@ForAll("identities") byte[] bytes) throws Exception {
         Path file = Files.write(folder.resolve(NodeIdentity.FILE), bytes);
 
-        Optional<Refusal> refusal = refusal(() -> NodeIdentity.readOrWrite(folder, NodeConfig.of(LEAST)));
+        Optional<Refusal> refusal = refusal(() -> NodeIdentity.readOrWrite(folder, NodeConfig.of(MINIMAL)));
 
         refusal.ifPresent(wrong -> {
             assertThat(wrong.code()).isEqualTo(ErrorCode.WRONG_DATA_DIRECTORY);
@@ -99,27 +99,27 @@ class HostileTextFilesProperties {
     }
 
     @Example
-    void filesThatHaveBecomeHugeAreRefusedUnread() throws Exception {
+    void hugeFilesAreRefusedWithoutReadingThem() throws Exception {
         for (String name : List.of("node.properties", NodeIdentity.FILE)) {
             try (var file = new RandomAccessFile(folder.resolve(name).toFile(), "rw")) {
                 file.setLength(3L << 30);
             }
         }
 
-        assertThat(refusal(() -> NodeConfig.load(folder.resolve("node.properties"), Map.of(), LEAST)))
+        assertThat(refusal(() -> NodeConfig.load(folder.resolve("node.properties"), Map.of(), MINIMAL)))
                 .hasValueSatisfying(
                         broken -> assertThat(broken.message()).contains("node.properties at byte " + (1 << 20)));
-        assertThat(refusal(() -> NodeIdentity.readOrWrite(folder, NodeConfig.of(LEAST))))
+        assertThat(refusal(() -> NodeIdentity.readOrWrite(folder, NodeConfig.of(MINIMAL))))
                 .hasValueSatisfying(
                         wrong -> assertThat(wrong.message()).contains(NodeIdentity.FILE + " at byte " + (1 << 20)));
     }
 
     @Example
-    void bytesThatAreNoTextAreNamedByTheirPlace() throws Exception {
+    void invalidUtf8IsReportedWithItsPosition() throws Exception {
         Path file = Files.write(
                 folder.resolve("node.properties"), new byte[] {'#', ' ', 'o', 'k', '\n', 'a', (byte) 0xC3, '=', 'b'});
 
-        assertThat(refusal(() -> NodeConfig.load(file, Map.of(), LEAST)))
+        assertThat(refusal(() -> NodeConfig.load(file, Map.of(), MINIMAL)))
                 .hasValueSatisfying(broken -> assertThat(broken.message()).contains(file + " at byte 6: is not UTF-8"));
     }
 
@@ -134,7 +134,7 @@ class HostileTextFilesProperties {
 
     @Provide
     Arbitrary<byte[]> configurations() {
-        return Garbled.of(Arbitraries.just(SOUND.getBytes(UTF_8)));
+        return Garbled.of(Arbitraries.just(VALID.getBytes(UTF_8)));
     }
 
     @Provide
@@ -155,7 +155,7 @@ class HostileTextFilesProperties {
     @Provide
     Arbitrary<byte[]> identities() throws Exception {
         Path at = Files.createTempDirectory("texts");
-        NodeIdentity.readOrWrite(at, NodeConfig.of(LEAST));
+        NodeIdentity.readOrWrite(at, NodeConfig.of(MINIMAL));
         byte[] written = Files.readAllBytes(at.resolve(NodeIdentity.FILE));
         Files.delete(at.resolve(NodeIdentity.FILE));
         Files.delete(at);

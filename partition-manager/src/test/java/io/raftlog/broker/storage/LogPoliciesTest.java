@@ -16,7 +16,7 @@ class LogPoliciesTest {
     private static final long DAY_MS = 86_400_000;
 
     @Test
-    void aTopicThatSaysNothingKeepsItsRecordsForAWeek() {
+    void theDefaultRetentionIsOneWeek() {
         LogPolicy policy = LogPolicies.of(topic(Map.of()), Map.of("segment.bytes", "5000000"));
 
         assertThat(policy.retention()).hasValue(new RetentionPolicy(7 * DAY_MS, -1, 60 * 60 * 1000));
@@ -25,7 +25,7 @@ class LogPoliciesTest {
     }
 
     @Test
-    void aCompactedTopicForgetsNothingForItsAge() {
+    void aCompactedTopicHasNoRetention() {
         LogPolicy policy = LogPolicies.of(
                 topic(Map.of(
                         "cleanup.policy", "compact",
@@ -43,7 +43,7 @@ class LogPoliciesTest {
     }
 
     @Test
-    void bothMayHold() {
+    void compactionAndRetentionCanBeCombined() {
         LogPolicy policy = LogPolicies.of(
                 topic(Map.of("cleanup.policy", "compact,delete", "retention.ms", "-1", "retention.bytes", "9")),
                 Map.of());

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class OpenFileLimitTest {
     @Test
-    void aNodeThatCouldNotOpenAllItHoldsDoesNotStartAndNamesTheLimit() {
+    void aNodeThatCannotOpenAllItsReplicasRefusesToStartAndNamesTheLimit() {
         OpenFileLimit limit = new OpenFileLimit(190, 110);
 
         NodeStartException refused = catchThrowableOfType(NodeStartException.class, () -> limit.requireRoomFor(17));
@@ -24,16 +24,16 @@ class OpenFileLimitTest {
     }
 
     @Test
-    void asManyReplicasAsANodeSaysItCanHoldCanBeOpened() {
-        for (int most = 200; most < 5_000; most += 7) {
-            OpenFileLimit limit = new OpenFileLimit(most, 120);
+    void theReportedCapacityCanBeOpened() {
+        for (int max = 200; max < 5_000; max += 7) {
+            OpenFileLimit limit = new OpenFileLimit(max, 120);
 
             assertThatCode(() -> limit.requireRoomFor(limit.replicas())).doesNotThrowAnyException();
         }
     }
 
     @Test
-    void theLastFilesAreKeptForTheReplicasThatAreOpen() {
+    void theLastDescriptorsAreReservedForOpenReplicas() {
         assertThatThrownBy(() -> new OpenFileLimit(300, 290).requireRoomForReplica())
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("ulimit -n");

@@ -25,17 +25,17 @@ class ReplicaCapacityTest {
     }
 
     @Test
-    void aNodeWithVeryLowLimitsCanBeTried() {
+    void theCapacityIsAtLeastOne() {
         assertThat(of(10, 10, 10).replicas()).isEqualTo(1);
     }
 
-    /** Its heap is that of a node of a local cluster. */
+    /** 384 MiB is the heap of a node of a local cluster. */
     @Test
     void aNodeOfALocalClusterCanHoldAThousandReplicas() {
         assertThat(of(20_000, 32_768, 384 << 20).replicas()).isGreaterThanOrEqualTo(1_000);
     }
 
-    /** Linux hands out such a file only in one piece. */
+    /** Linux ends such a file after the first read. */
     @Test
     @EnabledOnOs(OS.LINUX)
     void theWholeLimitOfTheKernelIsRead() {

@@ -29,18 +29,19 @@ class KafkaTransactionOracleProperties {
     private static final int TIMEOUT_MS = 100;
 
     @Property(tries = 2_000)
-    void producersAndTransactionsGoThroughTheSameStatesAsInKafka(@ForAll long seed, @ForAll boolean second) {
+    void stateTransitionsMatchKafkas(@ForAll long seed, @ForAll boolean v2) {
         Random random = new Random(seed);
-        // Epochs are used up within some tests. With clients of the second version, Kafka then gives a new producer id
+        // Some tries exhaust the epochs. With clients of protocol V2, Kafka then gives a new producer id
         // earlier than we do: see LateCopiesProperties.
-        short first = !second && random.nextInt(3) == 0 ? (short) (Short.MAX_VALUE - 1 - random.nextInt(6)) : 0;
-        Transaction begun = Transaction.ofNewProducer("t", 0, TIMEOUT_MS, 0).taken(0, first, (short) -1, TIMEOUT_MS, 0);
+        short first = !v2 && random.nextInt(3) == 0 ? (short) (Short.MAX_VALUE - 1 - random.nextInt(6)) : 0;
+        Transaction begun =
+                Transaction.ofNewProducer("t", 0, TIMEOUT_MS, 0).reinitialized(0, first, (short) -1, TIMEOUT_MS, 0);
         Transactions ours = new Transactions(List.of(begun));
         Kafka kafka = new Kafka(first);
         List<TransactionReply.Begun> known = new ArrayList<>(List.of(new TransactionReply.Begun(0, first)));
 
         for (int i = 1; i < 60; i++) {
-            TransactionChange command = command(random, second, i * 10L, 100 + i, ours, known);
+            TransactionChange command = command(random, v2, i * 10L, 100 + i, ours, known);
             TransactionReply reply = ours.apply(command, partition -> true);
             Object expected = kafka.apply(command);
 
@@ -55,24 +56,19 @@ class KafkaTransactionOracleProperties {
     }
 
     private static TransactionChange command(
-            Random random,
-            boolean second,
-            long nowMs,
-            long newId,
-            Transactions ours,
-            List<TransactionReply.Begun> known) {
+            Random random, boolean v2, long nowMs, long newId, Transactions ours, List<TransactionReply.Begun> known) {
         // Mostly the present producer, sometimes one of its predecessors.
         int age = random.nextInt(4) == 0 ? random.nextInt(known.size()) : 0;
         TransactionReply.Begun producer = known.get(known.size() - 1 - age);
         Transaction now = ours.find("t").orElseThrow();
         PartitionId partition = new PartitionId(TOPIC, random.nextInt(3));
-        // Before its time, it is a late copy for the transaction before.
+        // Before the timeout, this is a late duplicate for the transaction before.
         var timeOut =
                 TransactionChanges.timeOut("t", now.number() - (nowMs - now.startedAtMs() > TIMEOUT_MS ? 0 : 1), nowMs);
         return switch (random.nextInt(9)) {
             case 0 -> TransactionChanges.begin("t", TIMEOUT_MS, newId, -1, (short) -1, nowMs);
-            // While a transaction is open or ending, we refuse a fenced producer at once. Kafka has it ask again, and
-            // aborts its successor's transaction. Kafka fails if the epochs were used up by a timeout.
+            // While a transaction is open or ending, we refuse a fenced producer at once. Kafka makes it retry, and
+            // aborts its successor's transaction. Kafka fails if the epochs were exhausted by a timeout.
             case 1 ->
                 now.phase().ending()
                                 || now.phase() == Transaction.Phase.ONGOING
@@ -84,7 +80,7 @@ class KafkaTransactionOracleProperties {
                 TransactionChanges.enlist(
                         "t", producer.producerId(), producer.epoch(), Set.of(partition), false, nowMs);
             case 5, 6 ->
-                second
+                v2
                         ? TransactionChanges.end(
                                 "t", producer.producerId(), producer.epoch(), random.nextBoolean(), -1, nowMs)
                         : TransactionChanges.decide(
@@ -166,8 +162,8 @@ class KafkaTransactionOracleProperties {
         }
 
         private Object begin(BeginTransactions begin) {
-            boolean asks = begin.getProducerId() >= 0;
-            if (asks
+            boolean bumps = begin.getProducerId() >= 0;
+            if (bumps
                     && begin.getProducerId() != state.producerId()
                     && !(begin.getProducerId() == previousProducerId
                             && TransactionMetadata.isEpochExhausted((short) begin.getEpoch()))) {
@@ -183,19 +179,19 @@ class KafkaTransactionOracleProperties {
                 }
                 default -> {
                     boolean rotates = state.isProducerEpochExhausted()
-                            && (!asks || (short) begin.getEpoch() == state.producerEpoch());
+                            && (!bumps || (short) begin.getEpoch() == state.producerEpoch());
                     try {
                         state.completeTransitionTo(
                                 rotates
-                                        ? rotation(begin, asks)
+                                        ? rotation(begin, bumps)
                                         : state.prepareIncrementProducerEpoch(
                                                 TIMEOUT_MS,
-                                                asks ? Optional.of((short) begin.getEpoch()) : Optional.empty(),
+                                                bumps ? Optional.of((short) begin.getEpoch()) : Optional.empty(),
                                                 begin.getNowMs()));
                     } catch (ProducerFencedException e) {
                         return "fenced";
                     } catch (IllegalStateException e) {
-                        // A fault of Kafka's: when the epochs are used up, it fails for all but the present producer.
+                        // A fault of Kafka's: when the epochs are exhausted, it fails for all but the present producer.
                         if ((short) begin.getEpoch() != state.lastProducerEpoch()) {
                             return "fenced";
                         }
@@ -206,9 +202,9 @@ class KafkaTransactionOracleProperties {
             }
         }
 
-        private TxnTransitMetadata rotation(BeginTransactions begin, boolean asks) {
+        private TxnTransitMetadata rotation(BeginTransactions begin, boolean bumps) {
             previousProducerId = state.producerId();
-            return state.prepareProducerIdRotation(begin.getNewProducerId(), TIMEOUT_MS, begin.getNowMs(), asks);
+            return state.prepareProducerIdRotation(begin.getNewProducerId(), TIMEOUT_MS, begin.getNowMs(), bumps);
         }
 
         private void fence(long nowMs) {
@@ -270,14 +266,13 @@ class KafkaTransactionOracleProperties {
 
         /**
          * By the table in Kafka's coordinator, with two differences. A producer that was replaced is fenced at once: Kafka
-         * lets it abort, and go on until its successor has asked again. One whose transaction has timed out is told that
-         * it is fenced when it commits, as in Kafka since KAFKA-20785.
+         * lets it abort, and continue until its successor has retried. A producer whose transaction has timed out is fenced when it commits, as in Kafka since KAFKA-20785.
          */
         private Object end(EndTransaction end) {
-            boolean again = end.getEpoch() + 1 == state.producerEpoch() && end.getEpoch() == state.lastProducerEpoch();
+            boolean retry = end.getEpoch() + 1 == state.producerEpoch() && end.getEpoch() == state.lastProducerEpoch();
             if (end.getProducerId() != state.producerId()) {
                 return "unknown";
-            } else if (!again && end.getEpoch() != state.producerEpoch()) {
+            } else if (!retry && end.getEpoch() != state.producerEpoch()) {
                 return "fenced";
             }
             switch (state.state()) {
@@ -285,27 +280,27 @@ class KafkaTransactionOracleProperties {
                     return "concurrent";
                 }
                 case COMPLETE_COMMIT -> {
-                    if (again != end.getCommit()) {
+                    if (retry != end.getCommit()) {
                         return "invalid";
                     }
                 }
                 case COMPLETE_ABORT -> {
                     if (end.getCommit()) {
-                        return again ? "fenced" : "invalid";
+                        return retry ? "fenced" : "invalid";
                     }
                 }
                 case EMPTY -> {
-                    if (again || end.getCommit()) {
-                        return again ? "fenced" : "invalid";
+                    if (retry || end.getCommit()) {
+                        return retry ? "fenced" : "invalid";
                     }
                 }
                 default -> {
-                    if (again) {
+                    if (retry) {
                         return "fenced";
                     }
                 }
             }
-            if (!again) {
+            if (!retry) {
                 end(decision(end.getCommit()), TransactionVersion.TV_2, end.getNowMs());
             }
             return state.producerId() + "/" + state.producerEpoch();

@@ -16,15 +16,14 @@ import net.jqwik.api.Property;
 
 /**
  * Each transaction has a producer epoch of its own: those of Kafka's client by KIP-890, those of group members since they
- * begin each with a new one. So whatever was sent in an earlier transaction has no effect on the present one, also while the
- * epochs of a producer id are used up.
+ * begin each with a new one. So a command of an earlier transaction has no effect on the current one, even when the epochs of a producer id are exhausted.
  */
 class LateCopiesProperties {
     private static final UUID TOPIC = new UUID(1, 0);
     private static final int TIMEOUT_MS = 100;
 
     @Property(tries = 500)
-    void whatWasSentInAnEarlierTransactionChangesNothing(@ForAll long seed, @ForAll boolean member) {
+    void aCommandOfAnEarlierTransactionHasNoEffect(@ForAll long seed, @ForAll boolean member) {
         Client client = new Client(new Random(seed), member);
         Set<Begun> producers = new HashSet<>();
         for (int i = 0; i < 12; i++) {
@@ -48,7 +47,7 @@ class LateCopiesProperties {
             this.member = member;
             producer = new Begun(0, (short) (Short.MAX_VALUE - 1 - random.nextInt(8)));
             transactions = new Transactions(List.of(Transaction.ofNewProducer("t", 0, TIMEOUT_MS, 0)
-                    .taken(0, producer.epoch(), (short) -1, TIMEOUT_MS, 0)));
+                    .reinitialized(0, producer.epoch(), (short) -1, TIMEOUT_MS, 0)));
         }
 
         void transaction() {
@@ -70,7 +69,7 @@ class LateCopiesProperties {
             }
             TransactionReply next = end(commits);
             if (random.nextBoolean()) {
-                // The answer was lost.
+                // The response was lost.
                 assertThat(end(commits)).isEqualTo(next);
             }
             producer = next instanceof Begun begun ? begun : producer;
@@ -81,7 +80,7 @@ class LateCopiesProperties {
             }
         }
 
-        /** Asks until it is answered, as clients do. */
+        /** Retries until it succeeds, as clients do. */
         private TransactionReply end(boolean commits) {
             TransactionReply reply;
             int attempts = 0;

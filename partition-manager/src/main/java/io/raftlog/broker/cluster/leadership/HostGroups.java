@@ -24,7 +24,7 @@ import java.util.function.IntPredicate;
  * <p>Thread-safe.
  *
  * @param ownAddress where other nodes reach this one's Raft port
- * @param isRunningPeer whether a node is another one, and may lead
+ * @param isRunningPeer whether a node id belongs to another node that may lead
  */
 public record HostGroups(RaftHost host, NodeAddress ownAddress, IntPredicate isRunningPeer) implements RaftGroups {
     @Override
@@ -69,8 +69,8 @@ public record HostGroups(RaftHost host, NodeAddress ownAddress, IntPredicate isR
 
     @Override
     public boolean isOpenOn(UUID groupId, RaftMember node) {
-        RemoteGroupState seen = host.peers().probe(groupId, node);
-        return seen == RemoteGroupState.EMPTY || seen == RemoteGroupState.WRITTEN;
+        RemoteGroupState state = host.peers().probe(groupId, node);
+        return state == RemoteGroupState.EMPTY || state == RemoteGroupState.WRITTEN;
     }
 
     @Override

@@ -17,11 +17,12 @@ import java.util.UUID;
 public record HostReplicas(RaftHost host, UUID metadataGroup) implements Liveness.Replicas {
     @Override
     public List<ElectableReplica> all() {
-        List<ReplicaPosition> standings = host.positions();
-        List<ElectableReplica> replicas = new ArrayList<>(standings.size());
-        for (ReplicaPosition each : standings) {
-            boolean first = each.group().equals(metadataGroup);
-            replicas.add(new ElectableReplica(each.group(), each.leaderId(), each.voters(), each.last(), first));
+        List<ReplicaPosition> positions = host.positions();
+        List<ElectableReplica> replicas = new ArrayList<>(positions.size());
+        for (ReplicaPosition position : positions) {
+            boolean urgent = position.group().equals(metadataGroup);
+            replicas.add(new ElectableReplica(
+                    position.group(), position.leaderId(), position.voters(), position.last(), urgent));
         }
         return replicas;
     }

@@ -26,69 +26,69 @@ import org.slf4j.LoggerFactory;
  */
 public final class LeaderBalancer {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderBalancer.class);
-    /** The group takes no writes during a transfer, so the timeout is short. */
-    private static final Duration TRANSFER = Duration.ofSeconds(1);
+    /** The group accepts no writes during a transfer, so the timeout is short. */
+    private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(1);
     /** A node that is about to stop has just handed its leadership over, and must not get it back. */
-    private static final int PASSES_TO_WATCH = 3;
+    private static final int STABLE_PASSES = 3;
 
-    private static final int PASSES_TO_REST_AFTER_FAILURE = 10;
+    private static final int FAILURE_BACKOFF_PASSES = 10;
     /** A node that returns leadership within so many passes is probably about to stop: it gets none for a while. */
-    private static final int PASSES_TO_COME_BACK = 30;
+    private static final int RETURN_WINDOW_PASSES = 30;
 
-    private static final int PASSES_TO_REST_AFTER_RETURN = 60;
+    private static final int RETURN_BACKOFF_PASSES = 60;
 
     private final int nodeId;
     private final Supplier<MetadataImage> images;
     private final RaftGroups groups;
-    private final Duration heardWithin;
+    private final Duration contactTimeout;
     private final IntPredicate mayLead;
-    private final Consumer<PartitionId> nudge;
-    /** For how many passes in a row a partition's preferred leader could have taken over; below 0 during a pause. */
-    private final Map<UUID, Integer> watched = new HashMap<>();
+    private final Consumer<PartitionId> appendNoOp;
+    /** For how many passes in a row a partition's preferred leader could have taken over; negative during a backoff. */
+    private final Map<UUID, Integer> eligiblePasses = new HashMap<>();
     /** How many passes ago the leadership of a partition was transferred. */
-    private final Map<UUID, Integer> givenAway = new HashMap<>();
+    private final Map<UUID, Integer> passesSinceTransfer = new HashMap<>();
     /** The high watermark of each partition at the last pass. */
     private final Map<UUID, Long> committed = new HashMap<>();
 
     /**
-     * @param heardWithin a follower counts as alive if it answered within this time
+     * @param contactTimeout a follower counts as alive if it responded within this time
      * @param mayLead nodes that may get leadership
-     * @param nudge appends an entry without effect to a partition
+     * @param appendNoOp appends an entry without effect to a partition
      */
     public LeaderBalancer(
             int nodeId,
             Supplier<MetadataImage> images,
             RaftGroups groups,
-            Duration heardWithin,
+            Duration contactTimeout,
             IntPredicate mayLead,
-            Consumer<PartitionId> nudge) {
+            Consumer<PartitionId> appendNoOp) {
         this.nodeId = nodeId;
         this.images = images;
         this.groups = groups;
-        this.heardWithin = heardWithin;
+        this.contactTimeout = contactTimeout;
         this.mayLead = mayLead;
-        this.nudge = nudge;
+        this.appendNoOp = appendNoOp;
     }
 
     /** Checks every partition. Ends with the first transfer that fails. */
-    public void pass() throws InterruptedException {
+    public void run() throws InterruptedException {
         Set<UUID> open = groups.open();
-        watched.keySet().retainAll(open);
+        eligiblePasses.keySet().retainAll(open);
         committed.keySet().retainAll(open);
-        givenAway.replaceAll((group, passes) -> passes + 1);
-        givenAway.values().removeIf(passes -> passes > PASSES_TO_COME_BACK);
+        passesSinceTransfer.replaceAll((group, passes) -> passes + 1);
+        passesSinceTransfer.values().removeIf(passes -> passes > RETURN_WINDOW_PASSES);
         for (RegisteredTopic topic : images.get().topics().values()) {
             for (int partition = 0; partition < topic.partitions().size(); partition++) {
                 int preferred = topic.partitions().get(partition).preferredLeader();
                 PartitionId id = topic.partitionId(partition);
                 if (isMoving(id, preferred) || !mayTakeOver(id, preferred)) {
-                    watched.remove(id.asUuid());
-                } else if (givenAway.remove(id.asUuid()) != null) {
-                    watched.put(id.asUuid(), -PASSES_TO_REST_AFTER_RETURN);
-                } else if (watched.merge(id.asUuid(), 1, Integer::sum) >= PASSES_TO_WATCH) {
-                    watched.remove(id.asUuid());
+                    eligiblePasses.remove(id.asUuid());
+                } else if (passesSinceTransfer.remove(id.asUuid()) != null) {
+                    eligiblePasses.put(id.asUuid(), -RETURN_BACKOFF_PASSES);
+                } else if (eligiblePasses.merge(id.asUuid(), 1, Integer::sum) >= STABLE_PASSES) {
+                    eligiblePasses.remove(id.asUuid());
                     if (!transfer(id.asUuid(), preferred, topic.name() + "/" + partition)) {
-                        watched.put(id.asUuid(), -PASSES_TO_REST_AFTER_FAILURE);
+                        eligiblePasses.put(id.asUuid(), -FAILURE_BACKOFF_PASSES);
                         return;
                     }
                 }
@@ -103,7 +103,7 @@ public final class LeaderBalancer {
         return images.get()
                 .membership()
                 .reassignment(id)
-                .filter(underWay -> underWay.involves(preferred))
+                .filter(reassignment -> reassignment.involves(preferred))
                 .isPresent();
     }
 
@@ -122,27 +122,28 @@ public final class LeaderBalancer {
         boolean behind = status.followers().stream()
                 .anyMatch(follower -> follower.nodeId() == preferred && follower.entriesBehind() > 0);
         if (idle && behind) {
-            // A leader learns a follower's position from answers to entries only, not from heartbeats (Ratis). Without
+            // A leader learns a follower's position only from responses to entries, not from heartbeats (Ratis).
+            // Without
             // an entry, a follower that came back to an idle group would look as if it lagged for ever.
-            nudge.accept(id);
+            appendNoOp.accept(id);
             return false;
         }
-        return TransferTargets.caughtUp(status, heardWithin).anyMatch(follower -> follower.nodeId() == preferred);
+        return TransferTargets.caughtUp(status, contactTimeout).anyMatch(follower -> follower.nodeId() == preferred);
     }
 
     private boolean transfer(UUID group, int preferred, String name) throws InterruptedException {
         String reason = "the transfer was refused";
         try {
-            if (groups.transferLeadership(group, preferred, TRANSFER)
-                    .get(2 * TRANSFER.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (groups.transferLeadership(group, preferred, TRANSFER_TIMEOUT)
+                    .get(2 * TRANSFER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
                 LOG.info("transferred leadership of {} to node {}, its preferred leader", name, preferred);
-                givenAway.put(group, 0);
+                passesSinceTransfer.put(group, 0);
                 return true;
             }
         } catch (ExecutionException e) {
             reason = String.valueOf(e.getCause());
         } catch (TimeoutException e) {
-            reason = "no answer in time";
+            reason = "the transfer timed out";
         }
         LOG.info("cannot transfer leadership of {} to node {}: {}", name, preferred, reason);
         return false;

@@ -22,38 +22,38 @@ import org.slf4j.LoggerFactory;
  */
 public final class LeadershipHandover {
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipHandover.class);
-    /** At a time: each costs an election. */
-    private static final int TRANSFERS = 8;
+    /** Each transfer costs an election. */
+    private static final int MAX_CONCURRENT_TRANSFERS = 8;
 
-    private static final Duration ONE_TRANSFER = Duration.ofSeconds(1);
+    private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(1);
 
     private record Transfer(UUID group, int successor) {}
 
     private final RaftGroups groups;
-    private final Duration heardWithin;
+    private final Duration contactTimeout;
     private final IntPredicate mayLead;
     /** Transfers are not tried twice: the successor failed, or it is stopping as well and returned the leadership. */
     private final Set<Transfer> tried = new HashSet<>();
 
     /**
-     * @param heardWithin a follower counts as alive if it answered within this time
+     * @param contactTimeout a follower counts as alive if it responded within this time
      * @param mayLead nodes that can serve as leader
      */
-    public LeadershipHandover(RaftGroups groups, Duration heardWithin, IntPredicate mayLead) {
+    public LeadershipHandover(RaftGroups groups, Duration contactTimeout, IntPredicate mayLead) {
         this.groups = groups;
-        this.heardWithin = heardWithin;
+        this.contactTimeout = contactTimeout;
         this.mayLead = mayLead;
     }
 
-    /** As {@link #handOver}, for a node that stops. */
-    public void handOverForGood(Duration within) throws InterruptedException {
-        int handedOver = handOver(within);
-        long left = groups.open().stream()
+    /** Calls {@link #handOver} for a node that stops, and logs what it still leads. */
+    public void handOverBeforeStop(Duration timeout) throws InterruptedException {
+        int handedOver = handOver(timeout);
+        long remaining = groups.open().stream()
                 .filter(group ->
                         groups.status(group).filter(RaftGroupStatus::leader).isPresent())
                 .count();
-        if (left > 0) {
-            LOG.warn("handed over {} groups; {} are still led here: they will need an election", handedOver, left);
+        if (remaining > 0) {
+            LOG.warn("handed over {} groups; {} are still led here: they will need an election", handedOver, remaining);
         } else if (handedOver > 0) {
             LOG.info("handed over {} groups", handedOver);
         }
@@ -64,12 +64,13 @@ public final class LeadershipHandover {
      *
      * @return how many groups were handed over
      */
-    int handOver(Duration within) throws InterruptedException {
-        long end = System.nanoTime() + within.toNanos();
+    int handOver(Duration timeout) throws InterruptedException {
+        long deadlineNanos = System.nanoTime() + timeout.toNanos();
         int handedOver = 0;
         List<Transfer> transfers = transfers();
-        while (!transfers.isEmpty() && System.nanoTime() < end) {
-            handedOver += run(transfers.subList(0, Math.min(TRANSFERS, transfers.size())), end);
+        while (!transfers.isEmpty() && System.nanoTime() < deadlineNanos) {
+            handedOver +=
+                    run(transfers.subList(0, Math.min(MAX_CONCURRENT_TRANSFERS, transfers.size())), deadlineNanos);
             transfers = transfers();
         }
         return handedOver;
@@ -80,23 +81,23 @@ public final class LeadershipHandover {
         for (UUID group : groups.open()) {
             List<Transfer> possible = groups.status(group)
                     .filter(RaftGroupStatus::leader)
-                    .map(status -> TransferTargets.caughtUp(status, heardWithin)
+                    .map(status -> TransferTargets.caughtUp(status, contactTimeout)
                             .filter(follower -> mayLead.test(follower.nodeId()))
                             .map(follower -> new Transfer(group, follower.nodeId()))
                             .filter(transfer -> !tried.contains(transfer))
                             .toList())
                     .orElse(List.of());
             if (!possible.isEmpty()) {
-                // In turn, so that the groups are spread over the successors.
+                // Round-robin, so that the groups are spread over the successors.
                 transfers.add(possible.get(transfers.size() % possible.size()));
             }
         }
         return transfers;
     }
 
-    /** How many succeeded. */
-    private int run(List<Transfer> transfers, long end) throws InterruptedException {
-        long timeout = Math.max(1, Math.min(ONE_TRANSFER.toNanos(), end - System.nanoTime()));
+    /** Runs the transfers concurrently, and returns how many succeeded. */
+    private int run(List<Transfer> transfers, long deadlineNanos) throws InterruptedException {
+        long timeout = Math.max(1, Math.min(TRANSFER_TIMEOUT.toNanos(), deadlineNanos - System.nanoTime()));
         List<CompletableFuture<Boolean>> running = transfers.stream()
                 .map(transfer ->
                         groups.transferLeadership(transfer.group(), transfer.successor(), Duration.ofNanos(timeout)))

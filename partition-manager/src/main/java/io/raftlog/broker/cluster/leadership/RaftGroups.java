@@ -35,7 +35,7 @@ public interface RaftGroups {
 
     Optional<RaftGroupMembership> membership(UUID groupId);
 
-    /** Asks another node whether it has a group open; may take seconds. */
+    /** Probes whether another node has a group open. May block for seconds. */
     boolean isOpenOn(UUID groupId, RaftMember node);
 
     CompletableFuture<Void> setMembers(UUID groupId, List<RaftMember> voters);

@@ -7,54 +7,53 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands leadership over while this node refuses new records, because its disk is nearly full or it is not ready, to
- * nodes that take them. Repeated for as long as it refuses: a transfer may fail, and an election may bring leadership
+ * Hands leadership over to other nodes while this node refuses new records, because its disk is nearly full or it is not ready. It keeps trying, because a transfer may fail, and an election may bring leadership
  * back.
  *
  * <p>Confined to one thread.
  */
 public final class RefusalHandover {
     private static final Logger LOG = LoggerFactory.getLogger(RefusalHandover.class);
-    private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
-    private static final Duration WITHIN = Duration.ofSeconds(5);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(5);
     /** When all nodes start, the first one that is ready must not get the leadership of everything. */
-    private static final int LOOKS_TO_START = 5;
+    private static final int STARTUP_GRACE_PASSES = 5;
 
-    private final BooleanSupplier low;
-    private final BooleanSupplier serves;
+    private final BooleanSupplier diskLow;
+    private final BooleanSupplier ready;
     private final RaftGroups groups;
-    private final Duration heardWithin;
+    private final Duration contactTimeout;
     private final IntPredicate mayLead;
     /** How many passes in a row found that this node is not ready. */
-    private int looksInVain;
+    private int unreadyPasses;
 
     /**
-     * @param low whether this node refuses new records for lack of disk space
-     * @param serves whether this node is ready
-     * @param heardWithin a follower counts as alive if it answered within this time
-     * @param mayLead nodes that take new records; others would hand the leadership back
+     * @param diskLow whether this node refuses new records for lack of disk space
+     * @param ready whether this node is ready
+     * @param contactTimeout a follower counts as alive if it responded within this time
+     * @param mayLead nodes that accept new records; others would hand the leadership back
      */
     public RefusalHandover(
-            BooleanSupplier low,
-            BooleanSupplier serves,
+            BooleanSupplier diskLow,
+            BooleanSupplier ready,
             RaftGroups groups,
-            Duration heardWithin,
+            Duration contactTimeout,
             IntPredicate mayLead) {
-        this.low = low;
-        this.serves = serves;
+        this.diskLow = diskLow;
+        this.ready = ready;
         this.groups = groups;
-        this.heardWithin = heardWithin;
+        this.contactTimeout = contactTimeout;
         this.mayLead = mayLead;
     }
 
-    public Duration pass() throws InterruptedException {
-        looksInVain = serves.getAsBoolean() ? 0 : looksInVain + 1;
-        if (low.getAsBoolean() || looksInVain > LOOKS_TO_START) {
-            int handedOver = new LeadershipHandover(groups, heardWithin, mayLead).handOver(WITHIN);
+    public Duration run() throws InterruptedException {
+        unreadyPasses = ready.getAsBoolean() ? 0 : unreadyPasses + 1;
+        if (diskLow.getAsBoolean() || unreadyPasses > STARTUP_GRACE_PASSES) {
+            int handedOver = new LeadershipHandover(groups, contactTimeout, mayLead).handOver(HANDOVER_TIMEOUT);
             if (handedOver > 0) {
-                LOG.info("handed over {} groups to nodes that take new records", handedOver);
+                LOG.info("handed over {} groups to nodes that accept new records", handedOver);
             }
         }
-        return LOOK_EVERY;
+        return CHECK_INTERVAL;
     }
 }

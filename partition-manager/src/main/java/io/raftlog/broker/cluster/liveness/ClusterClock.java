@@ -11,8 +11,7 @@ import java.util.function.LongSupplier;
 
 /**
  * The time of day as most nodes of the cluster see it. Deleting records by age must not depend on one clock, which may
- * jump. This is the median of this node's clock and the clocks in the other nodes' last heartbeats; of the two in the
- * middle, the earlier one. So it lies between correct clocks as long as a majority of them is correct, and no node
+ * jump. This is the median of this node's clock and the clocks in the other nodes' last heartbeats; with an even count, the lower median. So it lies between correct clocks as long as a majority of them is correct, and no node
  * deletes early.
  *
  * <p>Thread-safe.
@@ -33,8 +32,8 @@ public final class ClusterClock implements InstantSource {
         return own.millis();
     }
 
-    /** Called when a node has sent its time of day. */
-    synchronized void told(int node, long timeMs) {
+    /** Records the time of day in a node's heartbeat. */
+    synchronized void onHeartbeat(int node, long timeMs) {
         others.put(node, timeMs - upMs());
     }
 
@@ -55,23 +54,22 @@ public final class ClusterClock implements InstantSource {
     }
 
     /**
-     * As {@link #millis}, but the later one of the two in the middle. For refusing records with timestamps in the
-     * future: no node refuses what another node's clock allows.
+     * The upper median. It bounds timestamps in the future, so that no node refuses what another node's clock allows.
      */
     public long laterMillis() {
         long[] clocks = clocks();
         return clocks[clocks.length / 2];
     }
 
-    /** What all clocks show now, the earliest first. */
+    /** The current time of all clocks, in ascending order. */
     private synchronized long[] clocks() {
         long upMs = upMs();
         long[] clocks = new long[others.size() + 1];
-        int at = 0;
+        int i = 0;
         for (long other : others.values()) {
-            clocks[at++] = other + upMs;
+            clocks[i++] = other + upMs;
         }
-        clocks[at] = own.millis();
+        clocks[i] = own.millis();
         Arrays.sort(clocks);
         return clocks;
     }

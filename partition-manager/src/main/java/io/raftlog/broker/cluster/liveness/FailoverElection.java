@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
  * Raft log, and among equals one chosen by a hash, which spreads the groups over the remaining nodes. A candidate
  * requests pre-votes from all others, for all groups in one message. A node grants its pre-vote to a better candidate,
  * and then starts no election itself for a while. If the group still has no leader after that, all of this is repeated,
- * after pauses that grow. Pre-votes only choose the candidate. What makes the election safe is Raft's own vote (Raft
+ * with exponential backoff. Pre-votes only choose the candidate. What makes the election safe is Raft's own vote (Raft
  * §5.2, §5.4.1).
  *
  * <p>Pure: all input, the time included, comes as parameters. Confined to one thread.
  */
 final class FailoverElection {
-    private static final int MAX_DOUBLINGS = 4;
+    private static final int MAX_BACKOFF_DOUBLINGS = 4;
 
     private final int self;
     private final int suspectId;
@@ -89,7 +89,7 @@ final class FailoverElection {
         /** The backoff grows with each failed attempt, so that other nodes can try. */
         void startElection(long timeoutMs, long nowMs) {
             candidateUntilMs = nowMs + timeoutMs;
-            backoffUntilMs = nowMs + (timeoutMs << Math.min(attempts, MAX_DOUBLINGS));
+            backoffUntilMs = nowMs + (timeoutMs << Math.min(attempts, MAX_BACKOFF_DOUBLINGS));
             attempts++;
         }
     }
@@ -99,11 +99,11 @@ final class FailoverElection {
         Map<UUID, ElectableReplica> seen = new HashMap<>();
         for (ElectableReplica replica : now) {
             seen.put(replica.group(), replica);
-            LeaderlessGroup leaderlessGroup = leaderless.get(replica.group());
+            LeaderlessGroup state = leaderless.get(replica.group());
             if (hasOtherLeader(replica)) {
                 leaderless.remove(replica.group());
-            } else if (leaderlessGroup != null) {
-                leaderlessGroup.observe(replica, nowMs);
+            } else if (state != null) {
+                state.observe(replica, nowMs);
             } else if (replica.leaderId() == suspectId) {
                 leaderless.put(replica.group(), new LeaderlessGroup(replica, nowMs));
             }
@@ -122,51 +122,47 @@ final class FailoverElection {
         return settings.electionTimeoutMs() + ElectionTimeoutMargin.extraMs(leaderless.size());
     }
 
-    /** Whether every group waits for an answer or an election. */
+    /** Whether every group waits for a response or an election. */
     boolean isWaiting(long nowMs) {
-        return leaderless.values().stream().noneMatch(leaderlessGroup -> leaderlessGroup.mayRequestPreVotes(nowMs));
+        return leaderless.values().stream().noneMatch(state -> state.mayRequestPreVotes(nowMs));
     }
 
     /** The groups for which to request pre-votes now, the most urgent first. */
     List<Candidacy> preVotesToRequest(long nowMs) {
         return leaderless.values().stream()
-                .filter(leaderlessGroup ->
-                        leaderlessGroup.mayRequestPreVotes(nowMs) && isLogStable(leaderlessGroup, nowMs))
-                .sorted(Comparator.comparing((LeaderlessGroup leaderlessGroup) -> !leaderlessGroup.urgent)
-                        .thenComparing(leaderlessGroup -> leaderlessGroup.replica.group()))
-                .map(leaderlessGroup -> new Candidacy(
-                        leaderlessGroup.replica.group(),
-                        leaderlessGroup.replica.last(),
-                        hasBetterCandidateTimedOut(leaderlessGroup, nowMs)))
+                .filter(state -> state.mayRequestPreVotes(nowMs) && isLogStable(state, nowMs))
+                .sorted(Comparator.comparing((LeaderlessGroup state) -> !state.urgent)
+                        .thenComparing(state -> state.replica.group()))
+                .map(state -> new Candidacy(
+                        state.replica.group(), state.replica.last(), hasBetterCandidateTimedOut(state, nowMs)))
                 .toList();
     }
 
-    private boolean isLogStable(LeaderlessGroup leaderlessGroup, long nowMs) {
-        return nowMs - leaderlessGroup.logUnchangedSinceMs >= settings.settleMs();
+    private boolean isLogStable(LeaderlessGroup state, long nowMs) {
+        return nowMs - state.logUnchangedSinceMs >= settings.settleMs();
     }
 
-    private boolean hasBetterCandidateTimedOut(LeaderlessGroup leaderlessGroup, long nowMs) {
-        return leaderlessGroup.deferredSinceMs != null
-                && nowMs - leaderlessGroup.deferredSinceMs >= electionTimeoutMs();
+    private boolean hasBetterCandidateTimedOut(LeaderlessGroup state, long nowMs) {
+        return state.deferredSinceMs != null && nowMs - state.deferredSinceMs >= electionTimeoutMs();
     }
 
     /**
-     * Handles the answers to a request. Returns the groups in which to start an election, the most urgent first.
+     * Handles the responses to a request. Returns the groups in which to start an election, the most urgent first.
      *
-     * @param responses by node; nodes that did not answer are missing
+     * @param responses by node; nodes that did not respond are missing
      */
-    List<UUID> receivePreVotes(List<Candidacy> asked, Map<Integer, PreVoteResponse> responses, long nowMs) {
+    List<UUID> receivePreVotes(List<Candidacy> candidacies, Map<Integer, PreVoteResponse> responses, long nowMs) {
         if (responses.values().stream().anyMatch(PreVoteResponse::hearsSuspect)) {
             return List.of();
         }
         List<UUID> elections = new ArrayList<>();
-        for (int i = 0; i < asked.size(); i++) {
-            LeaderlessGroup leaderlessGroup = leaderless.get(asked.get(i).group());
-            if (leaderlessGroup != null
-                    && leaderlessGroup.mayStartElection(nowMs)
-                    && hasMajority(leaderlessGroup, preVotesFor(responses, i), nowMs)) {
-                leaderlessGroup.startElection(electionTimeoutMs(), nowMs);
-                elections.add(asked.get(i).group());
+        for (int i = 0; i < candidacies.size(); i++) {
+            LeaderlessGroup state = leaderless.get(candidacies.get(i).group());
+            if (state != null
+                    && state.mayStartElection(nowMs)
+                    && hasMajority(state, preVotesFor(responses, i), nowMs)) {
+                state.startElection(electionTimeoutMs(), nowMs);
+                elections.add(candidacies.get(i).group());
             }
         }
         return elections;
@@ -182,15 +178,14 @@ final class FailoverElection {
         return preVotes;
     }
 
-    private boolean hasMajority(LeaderlessGroup leaderlessGroup, Map<Integer, PreVote> preVotes, long nowMs) {
+    private boolean hasMajority(LeaderlessGroup state, Map<Integer, PreVote> preVotes, long nowMs) {
         if (preVotes.containsValue(PreVote.BETTER_CANDIDATE)) {
-            leaderlessGroup.nextPreVoteAtMs = nowMs + settings.askAgainMs();
-            leaderlessGroup.deferredSinceMs =
-                    leaderlessGroup.deferredSinceMs == null ? nowMs : leaderlessGroup.deferredSinceMs;
+            state.nextPreVoteAtMs = nowMs + settings.preVoteBackoffMs();
+            state.deferredSinceMs = state.deferredSinceMs == null ? nowMs : state.deferredSinceMs;
             return false;
         } else if (preVotes.containsValue(PreVote.HAS_LEADER)) {
             // This replica will soon know the new leader as well.
-            leaderlessGroup.nextPreVoteAtMs = nowMs + settings.askAgainMs();
+            state.nextPreVoteAtMs = nowMs + settings.preVoteBackoffMs();
             return false;
         }
         Set<Integer> votes = new HashSet<>(Set.of(self));
@@ -199,11 +194,11 @@ final class FailoverElection {
                 votes.add(node);
             }
         });
-        votes.retainAll(leaderlessGroup.replica.voters());
-        return 2 * votes.size() > leaderlessGroup.replica.voters().size();
+        votes.retainAll(state.replica.voters());
+        return 2 * votes.size() > state.replica.voters().size();
     }
 
-    /** Answers a request of another node that suspects the same one. */
+    /** Handles the request of another node that suspects the same leader. */
     List<PreVote> answerPreVote(PreVoteRequest request, long nowMs) {
         return request.candidacies().stream()
                 .map(candidacy -> answerPreVote(request.candidate(), candidacy, nowMs))
@@ -218,20 +213,20 @@ final class FailoverElection {
             return PreVote.HAS_LEADER;
         }
         // The candidate may know the former leader when this node does not.
-        LeaderlessGroup leaderlessGroup =
+        LeaderlessGroup state =
                 leaderless.computeIfAbsent(candidacy.group(), group -> new LeaderlessGroup(replica, nowMs));
-        if (!isLogStable(leaderlessGroup, nowMs)) {
+        if (!isLogStable(state, nowMs)) {
             return PreVote.NOT_YET;
         }
         int order = comparePriority(candidacy.group(), replica.last(), self, candidacy.last(), candidate);
         boolean longer = compare(replica.last(), candidacy.last()) > 0;
-        boolean stands = leaderlessGroup.candidateUntilMs > nowMs;
-        boolean comesFirst = order > 0 && !candidacy.override() && leaderlessGroup.isIdle(nowMs);
-        if (longer || stands || comesFirst) {
+        boolean isCandidate = state.candidateUntilMs > nowMs;
+        boolean comesFirst = order > 0 && !candidacy.override() && state.isIdle(nowMs);
+        if (longer || isCandidate || comesFirst) {
             return PreVote.BETTER_CANDIDATE;
         }
-        leaderlessGroup.grantValidUntilMs = nowMs + electionTimeoutMs();
-        leaderlessGroup.grantedToBetterCandidate = order < 0;
+        state.grantValidUntilMs = nowMs + electionTimeoutMs();
+        state.grantedToBetterCandidate = order < 0;
         return PreVote.GRANTED;
     }
 

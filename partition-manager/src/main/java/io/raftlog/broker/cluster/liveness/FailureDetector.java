@@ -14,21 +14,21 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Decides which nodes are suspected, whom to ask for pre-votes, and where to start an election.
+ * Decides which nodes are suspected, where to request pre-votes, and where to start an election.
  *
- * <p>A node is only replaced as leader if a majority of a group's voters does not hear it either. So a broken
+ * <p>A node is only replaced as leader if a majority of a group's voters receives no heartbeats from it either. So a broken
  * connection between two nodes changes nothing as long as others reach both.
  *
  * <p>Pure: all input, the time included, comes as parameters. Confined to one thread.
  */
 final class FailureDetector {
     /** After a node was suspected its groups are checked at every tick for so long, then less often. */
-    private static final long URGENT_MS = 5_000;
+    private static final long URGENT_PERIOD_MS = 5_000;
 
     /** Checking all replicas takes CPU time that the elections need. */
-    private static final long WHILE_WAITING_MS = 100;
+    private static final long WAITING_CHECK_INTERVAL_MS = 100;
 
-    private static final long AT_LEISURE_MS = 500;
+    private static final long SLOW_CHECK_INTERVAL_MS = 500;
 
     /** The first request is short, so that a silent voter delays the failover little. */
     private static final long MIN_PRE_VOTE_TIMEOUT_MS = 150;
@@ -37,12 +37,12 @@ final class FailureDetector {
 
     private final int self;
     private final LivenessSettings settings;
-    private final Map<Integer, Watched> peers = new TreeMap<>();
+    private final Map<Integer, Peer> peers = new TreeMap<>();
 
-    /** A request to send to these nodes. Pass the answers to {@link #receivePreVotes}, once. */
+    /** A request to send to these nodes. Pass the responses to {@link #receivePreVotes}, once. */
     record PendingPreVote(Set<Integer> nodes, PreVoteRequest request, Duration timeout) {}
 
-    private final class Watched {
+    private final class Peer {
         private final int nodeId;
         private final PeerHeartbeats heartbeats;
         private FailoverElection election;
@@ -51,12 +51,12 @@ final class FailureDetector {
         private boolean restarted;
 
         private long suspectedSinceMs;
-        private long nextLookMs;
-        private boolean asking;
+        private long nextCheckMs;
+        private boolean requestInFlight;
         private long preVoteTimeoutMs = MIN_PRE_VOTE_TIMEOUT_MS;
         private String secondOpinion = "";
 
-        Watched(int nodeId, long nowMs) {
+        Peer(int nodeId, long nowMs) {
             this.nodeId = nodeId;
             this.heartbeats = new PeerHeartbeats(settings, nowMs);
             this.election = new FailoverElection(self, nodeId, settings);
@@ -73,27 +73,27 @@ final class FailureDetector {
         peers.keySet().retainAll(nodes);
         nodes.stream()
                 .filter(node -> node != self)
-                .forEach(node -> peers.computeIfAbsent(node, id -> new Watched(id, nowMs)));
+                .forEach(node -> peers.computeIfAbsent(node, id -> new Peer(id, nowMs)));
     }
 
-    void beat(int node, long incarnation, long nowMs) {
-        Watched peer = peers.get(node);
-        if (peer != null && peer.heartbeats.beat(incarnation, nowMs)) {
+    void onHeartbeat(int node, long incarnation, long nowMs) {
+        Peer peer = peers.get(node);
+        if (peer != null && peer.heartbeats.onHeartbeat(incarnation, nowMs)) {
             peer.restarted = true;
             peer.suspectedSinceMs = peer.suspected ? peer.suspectedSinceMs : nowMs;
-            peer.nextLookMs = nowMs;
+            peer.nextCheckMs = nowMs;
         }
     }
 
     void broken(int node, String reason, long nowMs) {
-        Watched peer = peers.get(node);
+        Peer peer = peers.get(node);
         if (peer != null) {
             peer.heartbeats.broken(reason, nowMs);
         }
     }
 
     void refused(int node, String reason, long nowMs) {
-        Watched peer = peers.get(node);
+        Peer peer = peers.get(node);
         if (peer != null) {
             peer.heartbeats.refused(reason, nowMs);
         }
@@ -101,41 +101,41 @@ final class FailureDetector {
 
     /** To be called regularly. Returns the requests to send. */
     List<PendingPreVote> tick(Supplier<List<ElectableReplica>> replicas, long nowMs) {
-        List<PendingPreVote> asks = new ArrayList<>();
+        List<PendingPreVote> requests = new ArrayList<>();
         peers.forEach((node, peer) -> {
             updateSuspicion(peer, nowMs);
-            if ((peer.suspected || peer.restarted) && nowMs >= peer.nextLookMs) {
-                boolean urgent = nowMs - peer.suspectedSinceMs < URGENT_MS;
+            if ((peer.suspected || peer.restarted) && nowMs >= peer.nextCheckMs) {
+                boolean urgent = nowMs - peer.suspectedSinceMs < URGENT_PERIOD_MS;
                 peer.restarted &= urgent;
                 peer.election.observe(replicas.get(), nowMs);
-                peer.nextLookMs = nowMs + pauseAfter(peer.election, urgent, nowMs);
-                List<Candidacy> candidacies = peer.asking ? List.of() : peer.election.preVotesToRequest(nowMs);
+                peer.nextCheckMs = nowMs + checkInterval(peer.election, urgent, nowMs);
+                List<Candidacy> candidacies = peer.requestInFlight ? List.of() : peer.election.preVotesToRequest(nowMs);
                 Set<Integer> others = othersThan(node, nowMs);
                 if (!candidacies.isEmpty() && !others.isEmpty()) {
-                    peer.asking = true;
-                    asks.add(new PendingPreVote(
+                    peer.requestInFlight = true;
+                    requests.add(new PendingPreVote(
                             others,
                             new PreVoteRequest(self, node, candidacies),
                             Duration.ofMillis(peer.preVoteTimeoutMs)));
                 }
             }
         });
-        return asks;
+        return requests;
     }
 
-    private static long pauseAfter(FailoverElection succession, boolean urgent, long nowMs) {
+    private static long checkInterval(FailoverElection election, boolean urgent, long nowMs) {
         if (!urgent) {
-            return AT_LEISURE_MS;
+            return SLOW_CHECK_INTERVAL_MS;
         }
-        return succession.isWaiting(nowMs) ? WHILE_WAITING_MS : 0;
+        return election.isWaiting(nowMs) ? WAITING_CHECK_INTERVAL_MS : 0;
     }
 
-    private void updateSuspicion(Watched peer, long nowMs) {
-        PeerSignal sign = peer.heartbeats.sign(nowMs);
-        boolean suspect = sign == PeerSignal.SILENT || sign == PeerSignal.GONE;
+    private void updateSuspicion(Peer peer, long nowMs) {
+        PeerSignal signal = peer.heartbeats.signal(nowMs);
+        boolean suspect = signal == PeerSignal.SILENT || signal == PeerSignal.GONE;
         if (suspect && !peer.suspected) {
             peer.suspectedSinceMs = nowMs;
-            peer.nextLookMs = nowMs;
+            peer.nextCheckMs = nowMs;
             peer.secondOpinion = "";
             peer.preVoteTimeoutMs = MIN_PRE_VOTE_TIMEOUT_MS;
             peer.election = new FailoverElection(self, peer.nodeId, settings);
@@ -145,26 +145,27 @@ final class FailureDetector {
 
     private Set<Integer> othersThan(int node, long nowMs) {
         return peers.values().stream()
-                .filter(other -> other.nodeId != node && other.heartbeats.sign(nowMs) != PeerSignal.GONE)
+                .filter(other -> other.nodeId != node && other.heartbeats.signal(nowMs) != PeerSignal.GONE)
                 .map(other -> other.nodeId)
                 .collect(Collectors.toSet());
     }
 
     /**
-     * Handles the answers to a request, by node. Returns the groups in which to start an election, the most urgent
+     * Handles the responses to a request, by node. Returns the groups in which to start an election, the most urgent
      * first.
      */
     List<UUID> receivePreVotes(PreVoteRequest request, Map<Integer, PreVoteResponse> responses, long nowMs) {
-        Watched peer = peers.get(request.suspectId());
+        Peer peer = peers.get(request.suspectId());
         if (peer == null) {
             return List.of();
         }
-        peer.asking = false;
-        // A node that sends heartbeats and no answer is busy. With the same timeout, it would never answer in time.
+        peer.requestInFlight = false;
+        // A node that sends heartbeats but no response is busy. Without a longer timeout, it would never respond in
+        // time.
         if (peers.values().stream()
                 .anyMatch(other -> other != peer
                         && !responses.containsKey(other.nodeId)
-                        && other.heartbeats.sign(nowMs) == PeerSignal.HEARD)) {
+                        && other.heartbeats.signal(nowMs) == PeerSignal.HEARD)) {
             peer.preVoteTimeoutMs = Math.min(2 * peer.preVoteTimeoutMs, MAX_PRE_VOTE_TIMEOUT_MS);
         }
         peer.secondOpinion = responses.entrySet().stream()
@@ -173,15 +174,15 @@ final class FailureDetector {
                 .findFirst()
                 .orElse(responses.isEmpty() ? "no other node answers" : "");
         updateSuspicion(peer, nowMs);
-        // It may have sent a heartbeat in the meantime.
+        // The suspect may have sent a heartbeat in the meantime.
         return peer.suspected || peer.restarted
                 ? peer.election.receivePreVotes(request.candidacies(), responses, nowMs)
                 : List.of();
     }
 
-    /** Answers another node's request. */
+    /** Handles another node's pre-vote request. */
     PreVoteResponse answerPreVote(PreVoteRequest request, List<ElectableReplica> replicas, long nowMs) {
-        Watched peer = peers.get(request.suspectId());
+        Peer peer = peers.get(request.suspectId());
         if (peer == null || (peer.heartbeats.mayBeAlive(nowMs) && !peer.restarted)) {
             return PreVoteResponse.suspectIsAlive();
         }
@@ -196,16 +197,19 @@ final class FailureDetector {
                 .toList();
     }
 
-    private static PeerHealth view(int node, Watched peer, long nowMs) {
-        PeerSignal sign = peer.heartbeats.sign(nowMs);
-        PeerHealth.State state = switch (sign) {
+    private static PeerHealth view(int node, Peer peer, long nowMs) {
+        PeerSignal signal = peer.heartbeats.signal(nowMs);
+        PeerHealth.State state = switch (signal) {
             case UNKNOWN -> PeerHealth.State.UNKNOWN;
             case HEARD -> PeerHealth.State.HEARD;
             case SILENT, GONE -> PeerHealth.State.SUSPECTED;
         };
         String reason = peer.heartbeats.reason(nowMs);
-        boolean asked = sign == PeerSignal.SILENT && !peer.secondOpinion.isEmpty();
+        boolean hasSecondOpinion = signal == PeerSignal.SILENT && !peer.secondOpinion.isEmpty();
         return new PeerHealth(
-                node, state, peer.heartbeats.quietMs(nowMs), asked ? reason + "; " + peer.secondOpinion : reason);
+                node,
+                state,
+                peer.heartbeats.quietMs(nowMs),
+                hasSecondOpinion ? reason + "; " + peer.secondOpinion : reason);
     }
 }

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(Liveness.class);
-    private static final Duration ANSWER_WITHIN = Duration.ofMillis(100);
+    private static final Duration PROBE_TIMEOUT = Duration.ofMillis(100);
     /** Starting an election waits for the disk: the vote is written first. */
     private static final int ELECTION_THREADS = 4;
 
@@ -62,8 +62,8 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     private final Map<Integer, PeerLinks.Beat> lastBeats = new ConcurrentHashMap<>();
 
     private final ReportedLeaders leaders = new ReportedLeaders();
-    /** Under way, by the node that was asked. */
-    private final Map<Integer, CompletableFuture<Boolean>> questions = new ConcurrentHashMap<>();
+    /** The probes in flight, by node. */
+    private final Map<Integer, CompletableFuture<Boolean>> probes = new ConcurrentHashMap<>();
 
     /**
      * @param timeOfDay receives the clocks of the other nodes
@@ -94,27 +94,26 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         Map<Integer, NodeAddress> others = new TreeMap<>(nodes);
         others.remove(self);
         timeOfDay.retain(others.keySet());
-        later(() -> {
+        submit(() -> {
             detector.monitor(others.keySet(), clock.nowMs());
             links.watch(others, this);
         });
     }
 
     /**
-     * Asks a node whether it is there: sooner than its heartbeats can tell. False if its connection is broken. True if it
-     * answers, and also if it takes long, which proves nothing.
+     * Probes a node, which detects a crash sooner than missing heartbeats do. Completes with false if the connection is broken, and with true after a response or a timeout, because a timeout proves nothing.
      */
     public CompletableFuture<Boolean> answers(int node) {
-        CompletableFuture<Boolean> answer = new CompletableFuture<>();
-        CompletableFuture<Boolean> earlier = questions.putIfAbsent(node, answer);
+        CompletableFuture<Boolean> probe = new CompletableFuture<>();
+        CompletableFuture<Boolean> earlier = probes.putIfAbsent(node, probe);
         if (earlier != null) {
             return earlier;
         }
-        // Without a group it asks for nothing, and every version answers it.
-        links.requestPreVotes(node, new PreVoteRequest(self, node, List.of()), ANSWER_WITHIN.multipliedBy(2))
-                .whenComplete((nothing, failure) -> answer.complete(failure == null));
-        return answer.completeOnTimeout(true, ANSWER_WITHIN.toMillis(), TimeUnit.MILLISECONDS)
-                .whenComplete((there, failure) -> questions.remove(node, answer));
+        // A pre-vote request without groups serves as a ping.
+        links.requestPreVotes(node, new PreVoteRequest(self, node, List.of()), PROBE_TIMEOUT.multipliedBy(2))
+                .whenComplete((response, failure) -> probe.complete(failure == null));
+        return probe.completeOnTimeout(true, PROBE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .whenComplete((alive, failure) -> probes.remove(node, probe));
     }
 
     /** The state of the other nodes, in the order of their ids. */
@@ -148,16 +147,16 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
                 : Optional.ofNullable(lastBeats.get(node)).flatMap(PeerLinks.Beat::kafkaAddress);
     }
 
-    /** The highest cluster level that another node can do; 0 if it is suspected or has not said yet. */
+    /** The highest cluster level that another node supports; 0 if it is suspected or has sent no heartbeat yet. */
     public int newestLevel(int node) {
         PeerLinks.Beat last = lastBeats.get(node);
         return last == null || suspects(node) ? 0 : last.newestLevel();
     }
 
-    /** Answers a pre-vote request of another node. */
+    /** Handles a pre-vote request of another node. */
     public CompletableFuture<PreVoteResponse> answerPreVote(PreVoteRequest request) {
         CompletableFuture<PreVoteResponse> response = new CompletableFuture<>();
-        later(() -> response.complete(detector.answerPreVote(request, replicas.all(), clock.nowMs())));
+        submit(() -> response.complete(detector.answerPreVote(request, replicas.all(), clock.nowMs())));
         return response;
     }
 
@@ -166,20 +165,20 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         lastBeats.put(node, beat);
         leaders.update(node, beat.leads());
         if (beat.timeMs() > 0) {
-            timeOfDay.told(node, beat.timeMs());
+            timeOfDay.onHeartbeat(node, beat.timeMs());
         }
-        metadata.told(node, beat.metadataVersion());
-        later(() -> detector.beat(node, beat.incarnation(), clock.nowMs()));
+        metadata.onHeartbeat(node, beat.metadataVersion());
+        submit(() -> detector.onHeartbeat(node, beat.incarnation(), clock.nowMs()));
     }
 
     @Override
     public void broken(int node, String reason) {
-        later(() -> detector.broken(node, reason, clock.nowMs()));
+        submit(() -> detector.broken(node, reason, clock.nowMs()));
     }
 
     @Override
     public void refused(int node, String reason) {
-        later(() -> {
+        submit(() -> {
             detector.refused(node, reason, clock.nowMs());
             tick();
         });
@@ -195,9 +194,9 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
 
     private void tick() {
         long nowMs = clock.tick(System.nanoTime());
-        List<PendingPreVote> asks = detector.tick(replicas::all, nowMs);
+        List<PendingPreVote> requests = detector.tick(replicas::all, nowMs);
         publish(detector.peerHealth(nowMs));
-        asks.forEach(this::ask);
+        requests.forEach(this::requestPreVotes);
     }
 
     private void publish(List<PeerHealth> now) {
@@ -216,17 +215,17 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         suspects = suspected;
     }
 
-    private void ask(PendingPreVote ask) {
-        Map<Integer, CompletableFuture<PreVoteResponse>> asked = ask.nodes().stream()
+    private void requestPreVotes(PendingPreVote pending) {
+        Map<Integer, CompletableFuture<PreVoteResponse>> futures = pending.nodes().stream()
                 .collect(Collectors.toMap(
-                        Function.identity(), node -> links.requestPreVotes(node, ask.request(), ask.timeout())));
-        CompletableFuture.allOf(asked.values().toArray(CompletableFuture[]::new))
-                .whenComplete((all, failure) -> later(() -> answered(ask.request(), asked)));
+                        Function.identity(), node -> links.requestPreVotes(node, pending.request(), pending.timeout())));
+        CompletableFuture.allOf(futures.values().toArray(CompletableFuture[]::new))
+                .whenComplete((all, failure) -> submit(() -> onPreVotes(pending.request(), futures)));
     }
 
-    private void answered(PreVoteRequest request, Map<Integer, CompletableFuture<PreVoteResponse>> asked) {
+    private void onPreVotes(PreVoteRequest request, Map<Integer, CompletableFuture<PreVoteResponse>> futures) {
         Map<Integer, PreVoteResponse> responses = new HashMap<>();
-        asked.forEach((node, response) -> {
+        futures.forEach((node, response) -> {
             if (!response.isCompletedExceptionally()) {
                 responses.put(node, response.join());
             }
@@ -235,10 +234,10 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         if (!groups.isEmpty()) {
             LOG.info("starts elections in {} groups that node {} led", groups.size(), request.suspectId());
         }
-        groups.forEach(group -> elections.execute(() -> startElections(group)));
+        groups.forEach(group -> elections.execute(() -> startElection(group)));
     }
 
-    private void startElections(UUID group) {
+    private void startElection(UUID group) {
         try {
             if (!replicas.startElection(group)) {
                 LOG.info("starts no election in group {}: another one is running or has ended", group);
@@ -248,7 +247,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         }
     }
 
-    private void later(Runnable task) {
+    private void submit(Runnable task) {
         try {
             thread.execute(guarded(task));
         } catch (RejectedExecutionException e) {

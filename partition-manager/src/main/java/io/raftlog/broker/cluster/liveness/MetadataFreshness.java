@@ -14,11 +14,11 @@ public final class MetadataFreshness {
     private final LongSupplier own;
     private final LongSupplier nanoTime;
     /** The oldest version that another node has and this one lacks. */
-    private Lag news = new Lag(0, 0, 0, Duration.ZERO);
+    private Lag oldestMissing = new Lag(0, 0, 0, Duration.ZERO);
 
-    private long newsAtNanos;
+    private long missingSinceNanos;
 
-    /** @param own the version of this node's copy; it never falls */
+    /** @param own the version of this node's copy; it never decreases */
     public MetadataFreshness(LongSupplier own, LongSupplier nanoTime) {
         this.own = own;
         this.nanoTime = nanoTime;
@@ -39,22 +39,22 @@ public final class MetadataFreshness {
         return own.getAsLong();
     }
 
-    /** Called when a node has sent the version of its copy. */
-    public synchronized void told(int node, long version) {
+    /** Records the metadata version in a node's heartbeat. */
+    public synchronized void onHeartbeat(int node, long version) {
         long ownVersion = own.getAsLong();
-        if (news.otherVersion() <= ownVersion && ownVersion < version) {
-            news = new Lag(ownVersion, version, node, Duration.ZERO);
-            newsAtNanos = nanoTime.getAsLong();
+        if (oldestMissing.otherVersion() <= ownVersion && ownVersion < version) {
+            oldestMissing = new Lag(ownVersion, version, node, Duration.ZERO);
+            missingSinceNanos = nanoTime.getAsLong();
         }
     }
 
     /** Empty if this node's copy is not behind any known version. */
     public synchronized Optional<Lag> lag() {
         long ownVersion = own.getAsLong();
-        if (news.otherVersion() <= ownVersion) {
+        if (oldestMissing.otherVersion() <= ownVersion) {
             return Optional.empty();
         }
-        Duration age = Duration.ofNanos(nanoTime.getAsLong() - newsAtNanos);
-        return Optional.of(new Lag(ownVersion, news.otherVersion(), news.node(), age));
+        Duration age = Duration.ofNanos(nanoTime.getAsLong() - missingSinceNanos);
+        return Optional.of(new Lag(ownVersion, oldestMissing.otherVersion(), oldestMissing.node(), age));
     }
 }

@@ -10,24 +10,24 @@ import java.time.Duration;
  * <p>Confined to one thread.
  */
 final class PauseAwareClock {
-    private final long mostPerTickNanos;
+    private final long maxStepNanos;
     private long lastTickNanos;
-    private long seenNanos;
+    private long elapsedNanos;
 
-    PauseAwareClock(Duration mostPerTick, long nanoTime) {
-        this.mostPerTickNanos = mostPerTick.toNanos();
+    PauseAwareClock(Duration maxStep, long nanoTime) {
+        this.maxStepNanos = maxStep.toNanos();
         this.lastTickNanos = nanoTime;
     }
 
     /** To be called regularly; returns {@link #nowMs}. */
     long tick(long nanoTime) {
-        seenNanos += Math.max(0, Math.min(nanoTime - lastTickNanos, mostPerTickNanos));
+        elapsedNanos += Math.max(0, Math.min(nanoTime - lastTickNanos, maxStepNanos));
         lastTickNanos = nanoTime;
         return nowMs();
     }
 
     /** As of the last tick. */
     long nowMs() {
-        return seenNanos / 1_000_000;
+        return elapsedNanos / 1_000_000;
     }
 }

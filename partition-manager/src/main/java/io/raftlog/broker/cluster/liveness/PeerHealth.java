@@ -5,12 +5,12 @@ package io.raftlog.broker.cluster.liveness;
  *
  * <p>Immutable.
  *
- * @param quietMs since its last heartbeat
- * @param reason for people; empty if the node is alive
+ * @param quietMs the time since its last heartbeat
+ * @param reason a readable explanation; empty if the node is alive
  */
 public record PeerHealth(int nodeId, State state, long quietMs, String reason) {
     public enum State {
-        /** No heartbeat yet. Nothing is done about it. */
+        /** No heartbeat has arrived yet. The node is not suspected. */
         UNKNOWN,
         HEARD,
         /** Silent for too long, or its process has ended. */

@@ -7,7 +7,7 @@ import io.raftlog.broker.config.LivenessSettings;
  *
  * <p>When a process dies, the operating system closes its connections. So a broken stream is a hint, and a refused
  * connection after it proves that the process is gone. A process that is paused or cut off from the network is only
- * silent. That proves nothing: other nodes may still hear it.
+ * silent. That proves nothing: other nodes may still receive its heartbeats.
  *
  * <p>Pure: all input, the time included, comes as parameters. Confined to one thread.
  */
@@ -26,29 +26,29 @@ final class PeerHeartbeats {
     private static final long NEVER = -1;
 
     private final LivenessSettings settings;
-    private final long watchedSinceMs;
+    private final long monitoredSinceMs;
     private long incarnation;
-    private long lastBeatMs;
+    private long lastHeartbeatMs;
     private long brokenAtMs = NEVER;
     private boolean refused;
-    private String trouble = "";
+    private String failure = "";
 
     PeerHeartbeats(LivenessSettings settings, long nowMs) {
         this.settings = settings;
-        this.watchedSinceMs = nowMs;
+        this.monitoredSinceMs = nowMs;
     }
 
     /**
      * A heartbeat arrived. Returns whether it is from another process than before: the groups that the earlier one led
      * have no leader.
      */
-    boolean beat(long from, long nowMs) {
+    boolean onHeartbeat(long from, long nowMs) {
         boolean restarted = incarnation != 0 && incarnation != from;
         incarnation = from;
-        lastBeatMs = nowMs;
+        lastHeartbeatMs = nowMs;
         brokenAtMs = NEVER;
         refused = false;
-        trouble = "";
+        failure = "";
         return restarted;
     }
 
@@ -57,7 +57,7 @@ final class PeerHeartbeats {
         if (brokenAtMs == NEVER) {
             brokenAtMs = nowMs;
         }
-        trouble = reason;
+        failure = reason;
     }
 
     /** The connection was refused: no process listens at the node's address. */
@@ -66,36 +66,36 @@ final class PeerHeartbeats {
         refused = true;
     }
 
-    PeerSignal sign(long nowMs) {
+    PeerSignal signal(long nowMs) {
         if (refused) {
             return PeerSignal.GONE;
         } else if (incarnation == 0) {
             return PeerSignal.UNKNOWN;
-        } else if (brokenAtMs != NEVER && nowMs - brokenAtMs >= settings.redialMs()) {
+        } else if (brokenAtMs != NEVER && nowMs - brokenAtMs >= settings.reconnectTimeoutMs()) {
             return PeerSignal.GONE;
         }
-        return nowMs - lastBeatMs < settings.silenceMs() ? PeerSignal.HEARD : PeerSignal.SILENT;
+        return nowMs - lastHeartbeatMs < settings.silenceMs() ? PeerSignal.HEARD : PeerSignal.SILENT;
     }
 
-    /** Whether the node is alive, or has not been monitored long enough to tell. */
+    /** Whether the node is alive, or has not been monitored long enough to know. */
     boolean mayBeAlive(long nowMs) {
-        PeerSignal sign = sign(nowMs);
-        boolean listenedForLong = nowMs - watchedSinceMs >= settings.silenceMs();
-        return sign == PeerSignal.HEARD || (sign == PeerSignal.UNKNOWN && !listenedForLong);
+        PeerSignal signal = signal(nowMs);
+        boolean monitoredLongEnough = nowMs - monitoredSinceMs >= settings.silenceMs();
+        return signal == PeerSignal.HEARD || (signal == PeerSignal.UNKNOWN && !monitoredLongEnough);
     }
 
-    /** For people; empty if the node is alive. */
+    /** A readable explanation; empty if the node is alive. */
     String reason(long nowMs) {
-        return switch (sign(nowMs)) {
+        return switch (signal(nowMs)) {
             case HEARD -> "";
-            case UNKNOWN -> trouble.isEmpty() ? "no heartbeat yet" : trouble;
-            case SILENT -> "no heartbeat for " + (nowMs - lastBeatMs) + " ms";
-            case GONE -> trouble;
+            case UNKNOWN -> failure.isEmpty() ? "no heartbeat yet" : failure;
+            case SILENT -> "no heartbeat for " + (nowMs - lastHeartbeatMs) + " ms";
+            case GONE -> failure;
         };
     }
 
-    /** Since its last heartbeat, or since monitoring began if there was none. */
+    /** The time since its last heartbeat, or since monitoring began if there was none. */
     long quietMs(long nowMs) {
-        return nowMs - (incarnation == 0 ? watchedSinceMs : lastBeatMs);
+        return nowMs - (incarnation == 0 ? monitoredSinceMs : lastHeartbeatMs);
     }
 }

@@ -21,7 +21,7 @@ public interface PeerLinks extends AutoCloseable {
      * @param metadataVersion of its copy of the metadata
      * @param leads the partitions that it leads
      * @param kafkaAddress where Kafka clients reach it; empty if it does not serve them
-     * @param newestLevel the highest cluster level that it can do
+     * @param newestLevel the highest cluster level that it supports
      */
     record Beat(
             long incarnation,
@@ -39,15 +39,15 @@ public interface PeerLinks extends AutoCloseable {
         /** The stream ended or could not be opened; it is being opened again. */
         void broken(int node, String reason);
 
-        /** The connection was refused: no process listens there. It is tried again. */
+        /** The connection was refused: no process listens there. It is retried. */
         void refused(int node, String reason);
     }
 
     /** Keeps a stream open from each of these nodes, and from no others. */
     void watch(Map<Integer, NodeAddress> nodes, Listener listener);
 
-    /** Fails if there is no answer in time. */
-    CompletableFuture<PreVoteResponse> requestPreVotes(int node, PreVoteRequest request, Duration within);
+    /** Fails if there is no response within the timeout. */
+    CompletableFuture<PreVoteResponse> requestPreVotes(int node, PreVoteRequest request, Duration timeout);
 
     @Override
     void close();

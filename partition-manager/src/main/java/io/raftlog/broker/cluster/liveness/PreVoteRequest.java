@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Asks another node for its pre-votes in groups whose leader the sender suspects.
+ * Requests the pre-votes of another node in groups whose leader the sender suspects.
  *
  * <p>Immutable.
  *

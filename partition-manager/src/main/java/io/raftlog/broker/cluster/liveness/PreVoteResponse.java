@@ -3,7 +3,7 @@ package io.raftlog.broker.cluster.liveness;
 import java.util.List;
 
 /**
- * The answer to a {@link PreVoteRequest}.
+ * The response to a {@link PreVoteRequest}.
  *
  * <p>Immutable.
  *
@@ -11,9 +11,9 @@ import java.util.List;
  * @param preVotes one for each candidacy, in the same order
  */
 public record PreVoteResponse(boolean hearsSuspect, List<PreVote> preVotes) {
-    /** The answer for one group. */
+    /** The result for one group. */
     public enum PreVote {
-        /** Cannot decide yet; ask again. */
+        /** Cannot decide yet. The candidate should retry. */
         NOT_YET,
         /** Would vote for the candidate, and starts no election itself for a while. */
         GRANTED,

@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 public record HostedMetadataGroup(
         RaftHost host, UUID groupId, List<RaftMember> founders, Supplier<MetadataImage> images, Duration timeout)
         implements MetadataGroup {
-    private static final Duration SLACK = Duration.ofSeconds(1);
+    private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(1);
 
     /** Derived from the cluster's id, so that nodes of different clusters never join the same group. */
     public static UUID groupIdOf(String clusterId) {
@@ -47,7 +47,7 @@ public record HostedMetadataGroup(
         }
         return host.submit(groupId, members(), MetadataCodec.encodeCommand(command, level), timeout)
                 .thenApply(MetadataCodec::decodeReply)
-                .orTimeout(timeout.plus(SLACK).toMillis(), TimeUnit.MILLISECONDS);
+                .orTimeout(timeout.plus(TIMEOUT_MARGIN).toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** The registered nodes and the founding nodes. */

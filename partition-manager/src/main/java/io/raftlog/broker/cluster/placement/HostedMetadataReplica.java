@@ -20,7 +20,7 @@ public record HostedMetadataReplica(RaftHost host, DataDirectory directory, UUID
     }
 
     @Override
-    public boolean isKept() {
+    public boolean exists() {
         return Files.exists(directory.raft().resolve(groupId.toString()));
     }
 
@@ -34,7 +34,7 @@ public record HostedMetadataReplica(RaftHost host, DataDirectory directory, UUID
 
     @Override
     public void discard() throws IOException {
-        // First: should this node stop on the way, it must not come back as a founder.
+        // The mark comes first, so that after a crash this node does not restart as a founder.
         directory.markJoined();
         host.removeGroup(groupId);
         directory.discardMetadata();
@@ -43,13 +43,13 @@ public record HostedMetadataReplica(RaftHost host, DataDirectory directory, UUID
     @Override
     public void found() throws IOException {
         host.addGroup(groupId, config.foundingNodes());
-        // Last: if a crash interrupts the first start, the next one counts as the first again.
+        // The mark comes last, so that after a crash the next start counts as the first again.
         directory.markFounded();
     }
 
     @Override
     public void join() throws IOException {
-        // First: should this node stop before it has an entry, it must not come back as a founder.
+        // The mark comes first, so that this node does not restart as a founder while its log is empty.
         directory.markJoined();
         host.joinGroup(groupId, config.foundingNodes(), config.addresses().raftAdvertised());
     }

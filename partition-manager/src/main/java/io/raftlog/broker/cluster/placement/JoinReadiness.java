@@ -23,7 +23,7 @@ final class JoinReadiness {
         this.groups = groups;
     }
 
-    /** Asks each node that is not a voter yet; may take seconds. */
+    /** Probes each node that is not a voter yet. May block for seconds. */
     boolean areReady(UUID group, List<RaftMember> wanted, Set<Integer> voters) {
         boolean ready = true;
         for (RaftMember member : wanted) {

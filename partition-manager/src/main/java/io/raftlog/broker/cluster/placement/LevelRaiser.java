@@ -7,13 +7,12 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Decides when the cluster's level rises by itself: once every node has been able to do the next one for a day. Until
- * then any node can go back to its old version.
+ * Decides when the cluster level is raised automatically: once every node has supported the next one for a day. Until then any node can be downgraded.
  *
  * <p>Confined to one thread.
  */
 public final class LevelRaiser {
-    static final Duration AFTER = Duration.ofDays(1);
+    static final Duration DELAY = Duration.ofDays(1);
 
     private final NodeLevels levels;
     private Optional<Long> possibleSinceNanos = Optional.empty();
@@ -27,7 +26,7 @@ public final class LevelRaiser {
      *
      * @param leads whether this node leads the metadata group; the day starts again with each leader
      */
-    public Optional<Command> look(MetadataImage image, boolean leads, long nowNanos) {
+    public Optional<Command> poll(MetadataImage image, boolean leads, long nowNanos) {
         Optional<Command> next = leads ? levels.next(image) : Optional.empty();
         if (next.isEmpty()) {
             possibleSinceNanos = Optional.empty();
@@ -35,6 +34,6 @@ public final class LevelRaiser {
         }
         long since = possibleSinceNanos.orElse(nowNanos);
         possibleSinceNanos = Optional.of(since);
-        return nowNanos - since >= AFTER.toNanos() ? next : Optional.empty();
+        return nowNanos - since >= DELAY.toNanos() ? next : Optional.empty();
     }
 }

@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the metadata group what this node has done to its replicas. A report is repeated until this node's copy of the
- * metadata shows its effect, so no caller waits for the answer.
+ * Reports to the metadata group what this node has done to its replicas. A report is repeated until this node's copy of the
+ * metadata shows its effect, so no caller waits for the reply.
  *
  * <p>Thread-safe.
  */
@@ -21,15 +21,15 @@ public final class MembershipReports {
         this.group = group;
     }
 
-    public void report(Command done) {
-        group.propose(done).whenComplete((reply, failure) -> {
+    public void report(Command command) {
+        group.propose(command).whenComplete((reply, failure) -> {
             if (reply instanceof MetadataReply.Refused refused) {
                 LOG.warn(
                         "the metadata group refuses {}: {}",
-                        done.getMembership().getChangeCase(),
+                        command.getMembership().getChangeCase(),
                         refused.refusal());
             } else if (failure != null) {
-                LOG.info("could not report {}: {}", done.getMembership().getChangeCase(), failure.toString());
+                LOG.info("could not report {}: {}", command.getMembership().getChangeCase(), failure.toString());
             }
         });
     }

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * This node's replica of the metadata group before it is open: whether the node may found the group with the others, or
- * must be added to it. An empty directory does not tell: it may be a first start, or a replacement for a lost disk.
+ * must be added to it. An empty directory is ambiguous: it may be a first start, or a replacement for a lost disk.
  * After a lost disk the node must not vote, because it has lost entries that it acknowledged.
  *
  * <p>Confined to one thread.
@@ -28,7 +28,7 @@ public final class MetadataReplica {
         WAITING,
         /** The cluster exists: this node must be added to the group. */
         OUTSIDE,
-        /** It was open before and is lost or damaged: the cluster must be told before this node can be added again. */
+        /** It was open before and is lost or damaged: this must be reported before this node can be added again. */
         LOST
     }
 
@@ -37,7 +37,7 @@ public final class MetadataReplica {
         boolean isOpen();
 
         /** Whether this node has a replica that can be opened. */
-        boolean isKept();
+        boolean exists();
 
         /** Whether it was open on this node before. If nothing of it is left, its votes are lost. */
         boolean wasOpened();
@@ -56,36 +56,36 @@ public final class MetadataReplica {
     private final boolean joined;
     private final List<RaftMember> otherFounders;
     private final boolean founder;
-    private final Function<RaftMember, RemoteGroupState> look;
-    private String waitedFor = "";
+    private final Function<RaftMember, RemoteGroupState> probe;
+    private String lastAwaited = "";
     /** Whether the cluster knows that this node's replica is lost. */
-    private boolean givenUp;
+    private boolean discarded;
 
     /**
      * @param nodeId this node
      * @param joined whether this node was added to the group later, and is not a founding member
-     * @param look asks another node for its state of the group
+     * @param probe fetches another node's state of the group
      */
     public MetadataReplica(
             int nodeId,
             List<RaftMember> founders,
             boolean joined,
             Group group,
-            Function<RaftMember, RemoteGroupState> look) {
+            Function<RaftMember, RemoteGroupState> probe) {
         this.group = group;
         this.joined = joined;
         this.founder = founders.stream().anyMatch(member -> member.nodeId() == nodeId);
         this.otherFounders =
                 founders.stream().filter(member -> member.nodeId() != nodeId).toList();
-        this.look = look;
+        this.probe = probe;
     }
 
-    /** Opens the replica if that is safe. May take as long as other nodes take to answer. */
+    /** Opens the replica if that is safe. May block while it probes other nodes. */
     State prepare() throws IOException {
         if (group.isOpen()) {
             return State.OPEN;
         }
-        if (group.isKept()) {
+        if (group.exists()) {
             try {
                 if (!founder || joined) {
                     group.join();
@@ -97,7 +97,7 @@ public final class MetadataReplica {
                 LOG.warn("this node's replica of the metadata cannot be used", e);
             }
         }
-        if (givenUp) {
+        if (discarded) {
             return State.OUTSIDE;
         }
         if (group.wasOpened()) {
@@ -107,25 +107,25 @@ public final class MetadataReplica {
     }
 
     /** Whether this node knows no other node with the metadata. */
-    boolean isOnly() {
+    boolean isOnlyFounder() {
         return otherFounders.isEmpty();
     }
 
     /** The cluster has recorded that this replica is lost. It removes the old replica before it adds a new one. */
-    void giveUp() throws IOException {
+    void discard() throws IOException {
         LOG.warn("this node's replica of the metadata is lost: it is rebuilt from the other nodes");
         group.discard();
-        givenUp = true;
+        discarded = true;
     }
 
     private State prepareFirstStart() throws IOException {
         Optional<RaftMember> silent = Optional.empty();
         for (RaftMember other : otherFounders) {
-            switch (look.apply(other)) {
+            switch (probe.apply(other)) {
                 case WRITTEN -> {
                     LOG.warn(
                             "the cluster has been founded (node {} has its metadata), and nothing of it is here: this node"
-                                    + " asks to be added again",
+                                    + " requests to be added again",
                             other.nodeId());
                     return State.OUTSIDE;
                 }
@@ -134,9 +134,9 @@ public final class MetadataReplica {
             }
         }
         if (silent.isPresent()) {
-            String who = silent.get().toString();
-            if (!who.equals(waitedFor)) {
-                waitedFor = who;
+            String awaited = silent.get().toString();
+            if (!awaited.equals(lastAwaited)) {
+                lastAwaited = awaited;
                 LOG.info(
                         "first start: waiting for node {} at {}",
                         silent.get().nodeId(),

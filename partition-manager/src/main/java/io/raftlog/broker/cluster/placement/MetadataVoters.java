@@ -31,43 +31,43 @@ import org.slf4j.LoggerFactory;
  */
 public final class MetadataVoters {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataVoters.class);
-    private static final Duration PAUSE = Duration.ofMillis(500);
-    private static final Duration TRANSFER = Duration.ofSeconds(1);
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
+    private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(1);
 
     private final int nodeId;
     private final UUID group;
     private final Map<Integer, RaftMember> founders;
     private final RaftGroups groups;
     private final Consumer<Command> reports;
-    private final Duration heardWithin;
+    private final Duration contactTimeout;
     private final JoinReadiness joinReadiness;
-    private Set<Integer> asked = Set.of();
+    private Set<Integer> lastRequested = Set.of();
 
-    /** @param heardWithin a follower counts as alive if it answered within this time */
+    /** @param contactTimeout a follower counts as alive if it responded within this time */
     public MetadataVoters(
             int nodeId,
             UUID group,
             List<RaftMember> founders,
             RaftGroups groups,
             Consumer<Command> reports,
-            Duration heardWithin) {
+            Duration contactTimeout) {
         this.nodeId = nodeId;
         this.group = group;
         this.founders = founders.stream().collect(Collectors.toMap(RaftMember::nodeId, Function.identity()));
         this.groups = groups;
         this.reports = reports;
-        this.heardWithin = heardWithin;
+        this.contactTimeout = contactTimeout;
         this.joinReadiness = new JoinReadiness(groups);
     }
 
     /** Makes the next change, if there is one. Returns when to run again. */
-    public Duration pass(MetadataImage image) {
+    public Duration run(MetadataImage image) {
         Optional<RaftGroupStatus> status = groups.status(group).filter(RaftGroupStatus::leaderReady);
         Optional<RaftGroupMembership> members = groups.membership(group).filter(RaftGroupMembership::settled);
         if (status.isPresent() && members.isPresent()) {
             advance(image, status.get(), members.get().voters());
         }
-        return PAUSE;
+        return CHECK_INTERVAL;
     }
 
     private void advance(MetadataImage image, RaftGroupStatus status, Set<Integer> voters) {
@@ -83,12 +83,12 @@ public final class MetadataVoters {
             remove(leaving.get(), image, status, voters);
             return;
         }
-        for (int coming : image.nodes().keySet()) {
-            if (voters.contains(coming) || lost.contains(coming)) {
+        for (int joining : image.nodes().keySet()) {
+            if (voters.contains(joining) || lost.contains(joining)) {
                 continue;
             }
             Set<Integer> more = new TreeSet<>(voters);
-            more.add(coming);
+            more.add(joining);
             // An unreachable node must not block the others.
             if (change(more, voters, image)) {
                 return;
@@ -103,9 +103,9 @@ public final class MetadataVoters {
             change(fewer, voters, image);
             return;
         }
-        TransferTargets.caughtUp(status, heardWithin)
+        TransferTargets.caughtUp(status, contactTimeout)
                 .findFirst()
-                .ifPresent(successor -> groups.transferLeadership(group, successor.nodeId(), TRANSFER));
+                .ifPresent(successor -> groups.transferLeadership(group, successor.nodeId(), TRANSFER_TIMEOUT));
     }
 
     /** Returns whether the change was started; it is not if the new node is not ready. */
@@ -122,8 +122,8 @@ public final class MetadataVoters {
         if (members.size() != voters.size() || !joinReadiness.areReady(group, members, now)) {
             return false;
         }
-        if (!voters.equals(asked)) {
-            asked = Set.copyOf(voters);
+        if (!voters.equals(lastRequested)) {
+            lastRequested = Set.copyOf(voters);
             LOG.info("changing the voters of the metadata group to {}", voters);
         }
         groups.setMembers(group, members).whenComplete((done, failure) -> {

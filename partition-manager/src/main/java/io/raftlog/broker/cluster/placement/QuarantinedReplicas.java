@@ -65,7 +65,7 @@ public final class QuarantinedReplicas {
     private StatusNotice notice(PartitionId partition, Optional<String> reason, MetadataImage image) {
         Optional<Reassignment> rebuild =
                 image.membership().reassignment(partition).filter(Reassignment::isRebuild);
-        String what = "the replica of " + nameOf(partition, image) + " on node " + nodeId
+        String what = "the replica of " + image.nameOf(partition) + " on node " + nodeId
                 + reason.map(why -> " is quarantined: " + why).orElse(" has lost entries or was damaged");
         return new StatusNotice(
                 ErrorCode.REPLICA_QUARANTINED,
@@ -81,12 +81,6 @@ public final class QuarantinedReplicas {
                 "it is being rebuilt: what it held is deleted, and it waits for a free slot to be copied";
             case ADDING, REVERTING -> "it is being rebuilt: the partition's leader copies its data to it";
         };
-    }
-
-    private static String nameOf(PartitionId partition, MetadataImage image) {
-        return image.topic(partition.topicId())
-                .map(topic -> topic.name() + "/" + partition.partition())
-                .orElse(partition.toString());
     }
 
     private String hint() {

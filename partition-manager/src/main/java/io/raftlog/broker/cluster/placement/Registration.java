@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Registration {
     private static final Logger LOG = LoggerFactory.getLogger(Registration.class);
-    private static final Duration PAUSE = Duration.ofMillis(500);
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(500);
     private static final Duration DONE = Duration.ofDays(1);
 
     private final RegisteredNode node;
@@ -39,7 +39,7 @@ public final class Registration {
     private final Duration timeout;
     private final CompletableFuture<Void> outcome = new CompletableFuture<>();
     private boolean warned;
-    private String waitsFor = "";
+    private String lastWaitReason = "";
 
     /** @param replica this node's replica of the metadata, opened here if it is not open */
     public Registration(
@@ -91,15 +91,15 @@ public final class Registration {
         try {
             MetadataReplica.State state = replica.prepare();
             if (state == MetadataReplica.State.WAITING) {
-                return PAUSE;
+                return RETRY_BACKOFF;
             }
-            if (state == MetadataReplica.State.LOST && replica.isOnly()) {
+            if (state == MetadataReplica.State.LOST && replica.isOnlyFounder()) {
                 outcome.completeExceptionally(metadataLost());
                 return DONE;
             }
             if (state == MetadataReplica.State.LOST) {
                 propose(Commands.replaceMetadataReplica(node.nodeId(), node.directoryId()));
-                replica.giveUp();
+                replica.discard();
                 return Duration.ZERO;
             }
             raiseNewCluster();
@@ -122,14 +122,14 @@ public final class Registration {
                         String.valueOf(e instanceof ExecutionException ? e.getCause() : e));
             }
         } catch (IOException e) {
-            LOG.warn("cannot open this node's replica of the metadata; it will be tried again", e);
+            LOG.warn("cannot open this node's replica of the metadata; it will be retried", e);
         }
-        return outcome.isDone() ? DONE : PAUSE;
+        return outcome.isDone() ? DONE : RETRY_BACKOFF;
     }
 
     /** A new cluster begins with the highest level: it has nothing that an older version would have to read. */
     private void raiseNewCluster() throws InterruptedException, ExecutionException, TimeoutException {
-        // Asked first: to other clusters, the command may mean that they have to stop.
+        // The barrier comes first, because the command would halt older nodes of an existing cluster.
         boolean isNew = images.latest().version() == 0
                 && propose(Commands.barrier()) instanceof MetadataReply.Done done
                 && done.version() == 0;
@@ -138,8 +138,8 @@ public final class Registration {
         }
     }
 
-    private MetadataReply propose(Command asked) throws InterruptedException, ExecutionException, TimeoutException {
-        return group.propose(asked).get(2 * timeout.toMillis(), TimeUnit.MILLISECONDS);
+    private MetadataReply propose(Command command) throws InterruptedException, ExecutionException, TimeoutException {
+        return group.propose(command).get(2 * timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private void catchUp(long version) throws InterruptedException, ExecutionException, TimeoutException {
@@ -150,12 +150,12 @@ public final class Registration {
 
     private void refused(Refusal refusal) {
         if (refusal.code().retriable()) {
-            if (!refusal.message().equals(waitsFor)) {
-                waitsFor = refusal.message();
-                LOG.info("registration has to wait: {}", waitsFor);
+            if (!refusal.message().equals(lastWaitReason)) {
+                lastWaitReason = refusal.message();
+                LOG.info("registration has to wait: {}", lastWaitReason);
             }
             return;
         }
-        outcome.completeExceptionally(new NodeStartException(refusal.code(), refusal.message(), refusal.hint()));
+        outcome.completeExceptionally(new NodeStartException(refusal));
     }
 }

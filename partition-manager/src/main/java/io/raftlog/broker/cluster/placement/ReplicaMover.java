@@ -33,33 +33,33 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReplicaMover {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaMover.class);
-    private static final Duration BUSY = Duration.ofMillis(250);
-    private static final Duration IDLE = Duration.ofSeconds(2);
-    private static final Duration TRANSFER = Duration.ofSeconds(1);
+    private static final Duration ACTIVE_INTERVAL = Duration.ofMillis(250);
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(1);
 
     private final int nodeId;
     private final RaftGroups groups;
     private final Consumer<Command> reports;
-    private final Duration heardWithin;
+    private final Duration contactTimeout;
     private final JoinReadiness joinReadiness;
     /** The last attempt for each group, so that a repeated one is logged once. */
-    private final Map<UUID, String> tried = new HashMap<>();
+    private final Map<UUID, String> lastLogged = new HashMap<>();
 
-    /** @param heardWithin a follower counts as alive if it answered within this time */
-    public ReplicaMover(int nodeId, RaftGroups groups, Consumer<Command> reports, Duration heardWithin) {
+    /** @param contactTimeout a follower counts as alive if it responded within this time */
+    public ReplicaMover(int nodeId, RaftGroups groups, Consumer<Command> reports, Duration contactTimeout) {
         this.nodeId = nodeId;
         this.groups = groups;
         this.reports = reports;
-        this.heardWithin = heardWithin;
+        this.contactTimeout = contactTimeout;
         this.joinReadiness = new JoinReadiness(groups);
     }
 
     /** Returns when to run again. */
-    public Duration pass(MetadataImage image) {
-        Map<PartitionId, Reassignment> underWay = image.membership().reassignments();
-        underWay.values().forEach(step -> advance(step, image));
-        tried.keySet().removeIf(group -> !underWay.containsKey(PartitionId.fromUuid(group)));
-        return underWay.isEmpty() ? IDLE : BUSY;
+    public Duration run(MetadataImage image) {
+        Map<PartitionId, Reassignment> reassignments = image.membership().reassignments();
+        reassignments.values().forEach(step -> advance(step, image));
+        lastLogged.keySet().removeIf(group -> !reassignments.containsKey(PartitionId.fromUuid(group)));
+        return reassignments.isEmpty() ? IDLE_INTERVAL : ACTIVE_INTERVAL;
     }
 
     private void advance(Reassignment step, MetadataImage image) {
@@ -75,7 +75,7 @@ public final class ReplicaMover {
             case REMOVING -> towards(without(assigned, step), step, status.get(), members.get(), image);
             case REVERTING -> {
                 if (members.get().settled() && members.get().voters().equals(Set.copyOf(with(assigned, step)))) {
-                    // It was cancelled too late.
+                    // The move completed before it was cancelled.
                     reports.accept(Commands.stepDone(step.in(Reassignment.Phase.ADDING)));
                 } else {
                     towards(assigned, step, status.get(), members.get(), image);
@@ -99,8 +99,8 @@ public final class ReplicaMover {
             if (step.phase() != Reassignment.Phase.ADDING && !members.joining().isEmpty()) {
                 log(
                         group,
-                        "steps down as leader of " + name(step, image) + ": otherwise it would wait for node "
-                                + step.incoming() + " to catch up");
+                        "steps down as leader of " + image.nameOf(step.partition())
+                                + ": otherwise it would wait for node " + step.incoming() + " to catch up");
                 groups.resign(group);
             }
             return;
@@ -108,7 +108,7 @@ public final class ReplicaMover {
         if (members.voters().equals(Set.copyOf(wanted))) {
             reports.accept(Commands.stepDone(step));
         } else if (wanted.contains(nodeId)) {
-            if (majorityAlive(wanted, step, status)) {
+            if (hasLiveQuorum(wanted, step, status)) {
                 change(group, wanted, members.voters(), step, image);
             }
         } else {
@@ -116,7 +116,7 @@ public final class ReplicaMover {
         }
     }
 
-    /** A leader that is removed from its own group would leave it without one until the election timeout. */
+    /** A leader that is removed from its own group would leave it leaderless until the election timeout. */
     private void leaveLeadership(
             List<Integer> wanted,
             Reassignment step,
@@ -124,15 +124,15 @@ public final class ReplicaMover {
             RaftGroupMembership members,
             MetadataImage image) {
         UUID group = step.partition().asUuid();
-        Optional<RaftGroupStatus.Follower> successor = TransferTargets.caughtUp(status, heardWithin)
+        Optional<RaftGroupStatus.Follower> successor = TransferTargets.caughtUp(status, contactTimeout)
                 .filter(follower -> wanted.contains(follower.nodeId()))
                 .findFirst();
         if (successor.isPresent()) {
             log(
                     group,
-                    "transfers leadership of " + name(step, image) + " to node "
+                    "transfers leadership of " + image.nameOf(step.partition()) + " to node "
                             + successor.get().nodeId() + ": its own replica is being removed");
-            groups.transferLeadership(group, successor.get().nodeId(), TRANSFER);
+            groups.transferLeadership(group, successor.get().nodeId(), TRANSFER_TIMEOUT);
         } else if (members.voters().stream().noneMatch(wanted::contains)) {
             // A group with one replica: for a short time both are voters.
             List<Integer> both = new ArrayList<>(members.voters());
@@ -146,10 +146,14 @@ public final class ReplicaMover {
         if (members.isEmpty() || !joinReadiness.areReady(group, members.get(), now)) {
             return;
         }
-        log(group, "makes " + voters + " the voters of " + name(step, image));
+        log(group, "makes " + voters + " the voters of " + image.nameOf(step.partition()));
         groups.setMembers(group, members.get()).whenComplete((done, failure) -> {
             if (failure != null) {
-                LOG.info("cannot make the voters of {} {} yet: {}", name(step, image), voters, failure.toString());
+                LOG.info(
+                        "cannot make the voters of {} {} yet: {}",
+                        image.nameOf(step.partition()),
+                        voters,
+                        failure.toString());
             }
         });
     }
@@ -158,9 +162,9 @@ public final class ReplicaMover {
      * A new configuration needs a majority of its own voters to be committed (Raft §6). Without one the group would be
      * stuck.
      */
-    private boolean majorityAlive(List<Integer> voters, Reassignment step, RaftGroupStatus status) {
+    private boolean hasLiveQuorum(List<Integer> voters, Reassignment step, RaftGroupStatus status) {
         long alive = status.followers().stream()
-                .filter(follower -> follower.lastContactMs() <= heardWithin.toMillis())
+                .filter(follower -> follower.lastContactMs() <= contactTimeout.toMillis())
                 .filter(follower -> voters.contains(follower.nodeId()))
                 .count();
         boolean incomingCounts = step.phase() == Reassignment.Phase.ADDING && voters.contains(step.incoming());
@@ -193,14 +197,8 @@ public final class ReplicaMover {
         return members.size() == nodeIds.size() ? Optional.of(members) : Optional.empty();
     }
 
-    private static String name(Reassignment step, MetadataImage image) {
-        return image.topic(step.partition().topicId())
-                .map(topic -> topic.name() + "/" + step.partition().partition())
-                .orElseGet(() -> step.partition().toString());
-    }
-
     private void log(UUID group, String what) {
-        if (!what.equals(tried.put(group, what))) {
+        if (!what.equals(lastLogged.put(group, what))) {
             LOG.info("node {} {}", nodeId, what);
         }
     }

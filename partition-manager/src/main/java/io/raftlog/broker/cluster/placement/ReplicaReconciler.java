@@ -39,7 +39,7 @@ public final class ReplicaReconciler {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaReconciler.class);
 
     @FunctionalInterface
-    private interface Opening {
+    private interface OpenAction {
         void run() throws IOException;
     }
 
@@ -53,11 +53,11 @@ public final class ReplicaReconciler {
     /** The last failure of each group, so that a repeated one is logged once. */
     private final Map<UUID, String> failing = new HashMap<>();
 
-    private final Set<UUID> unexplained = new HashSet<>();
-    /** As of the start of the pass: listing them reads the state of every group. */
+    private final Set<UUID> unknownGroups = new HashSet<>();
+    /** The open groups at the start of the pass. They are cached, because listing them reads the state of every group. */
     private Set<UUID> alreadyOpen = Set.of();
 
-    /** As of the start of the pass: the replicas here that have had no entry, as far as the metadata know. */
+    /** The replicas on this node that had no entry at the start of the pass, according to the metadata. */
     private Set<PartitionId> blank = Set.of();
 
     private boolean settled;
@@ -84,7 +84,7 @@ public final class ReplicaReconciler {
     }
 
     /**
-     * One pass. What fails is tried again in the next one. Groups are deleted last, and only in the next pass if the
+     * One pass. Failures are retried in the next one. Groups are deleted last, and only in the next pass if the
      * metadata has changed: a new topic must not wait until a large old one is deleted.
      *
      * @return whether the last complete pass left nothing to do
@@ -99,26 +99,26 @@ public final class ReplicaReconciler {
                 PartitionAssignment assignment = topic.partitions().get(partition);
                 PartitionId id = topic.partitionId(partition);
                 String name = topic.name() + "/" + partition;
-                Reassignment changing = image.membership()
+                Reassignment reassignment = image.membership()
                         .reassignment(id)
-                        .filter(underWay -> underWay.incoming() == nodeId)
+                        .filter(step -> step.incoming() == nodeId)
                         .orElse(null);
-                if (changing != null) {
+                if (reassignment != null) {
                     assigned.add(id.asUuid());
-                    takePart(changing, name, members(assignment, image));
+                    applyReassignment(reassignment, name, members(assignment, image));
                 } else if (assignment.replicas().contains(nodeId)) {
                     assigned.add(id.asUuid());
-                    hold(id, name, assignment, image);
+                    openAssigned(id, name, assignment, image);
                 }
             }
         }
         Set<UUID> present = present();
         present.removeAll(assigned);
         for (UUID group : present) {
-            boolean gone = close(group, image);
-            // Only after a deletion: a replica that cannot be deleted must not prevent that of the others while the
-            // metadata keeps changing.
-            if (gone && latest.get().version() != image.version()) {
+            boolean deleted = close(group, image);
+            // Yielding only after a deletion ensures progress while the metadata keeps changing, even if some replica
+            // cannot be deleted.
+            if (deleted && latest.get().version() != image.version()) {
                 return settled;
             }
         }
@@ -151,12 +151,12 @@ public final class ReplicaReconciler {
                 .toList();
     }
 
-    private void hold(PartitionId id, String name, PartitionAssignment assignment, MetadataImage image) {
+    private void openAssigned(PartitionId id, String name, PartitionAssignment assignment, MetadataImage image) {
         List<RaftMember> members = members(assignment, image);
-        boolean whole = open(id.asUuid(), name, () -> groups.add(id.asUuid(), members, history(id)));
-        boolean othersHaveIt = members.size() > 1;
+        boolean usable = open(id.asUuid(), name, () -> groups.add(id.asUuid(), members, history(id)));
+        boolean replicated = members.size() > 1;
         // A reassignment in progress is finished first; it may move this replica elsewhere anyway.
-        if (!whole && othersHaveIt && image.membership().reassignment(id).isEmpty()) {
+        if (!usable && replicated && image.membership().reassignment(id).isEmpty()) {
             reports.accept(Commands.rebuildReplica(id, nodeId));
         }
     }
@@ -166,27 +166,28 @@ public final class ReplicaReconciler {
     }
 
     /** A replica is being added on this node. If it must not be opened yet, it stays as it is. */
-    private void takePart(Reassignment changing, String name, List<RaftMember> members) {
-        UUID group = changing.partition().asUuid();
-        switch (changing.phase()) {
+    private void applyReassignment(Reassignment reassignment, String name, List<RaftMember> members) {
+        UUID group = reassignment.partition().asUuid();
+        switch (reassignment.phase()) {
             case ADDING -> {
                 if (!open(group, name, () -> groups.join(group, members))) {
-                    reports.accept(Commands.rebuildReplica(changing.partition(), nodeId));
+                    reports.accept(Commands.rebuildReplica(reassignment.partition(), nodeId));
                 }
             }
-            case WIPING -> delete(group, name + ", to be rebuilt", () -> reports.accept(Commands.stepDone(changing)));
+            case WIPING ->
+                delete(group, name + ", to be rebuilt", () -> reports.accept(Commands.stepDone(reassignment)));
             case QUEUED, REVERTING, REMOVING -> succeeded(group, name);
         }
     }
 
     /** Returns false if the replica is quarantined: another attempt would not help. */
-    private boolean open(UUID group, String name, Opening opening) {
+    private boolean open(UUID group, String name, OpenAction action) {
         if (alreadyOpen.contains(group)) {
             succeeded(group, name);
             return true;
         }
         try {
-            opening.run();
+            action.run();
             replicas.serve(PartitionId.fromUuid(group));
             succeeded(group, name);
             LOG.info("opened replica of {} ({})", name, group);
@@ -207,7 +208,7 @@ public final class ReplicaReconciler {
             return delete(group, "of a deleted topic", () -> {});
         } else if (image.membership().hasLeft(id, nodeId)) {
             return delete(group, "that has left this node", () -> {});
-        } else if (unexplained.add(group)) {
+        } else if (unknownGroups.add(group)) {
             LOG.warn("the metadata knows nothing of group {}; it is kept", group);
         }
         return false;
@@ -220,12 +221,12 @@ public final class ReplicaReconciler {
     private boolean delete(UUID group, String what, Runnable then) {
         PartitionId id = PartitionId.fromUuid(group);
         try {
-            boolean was = groups.open().contains(group) || replicas.onDisk().contains(id);
+            boolean existed = groups.open().contains(group) || replicas.onDisk().contains(id);
             replicas.retire(id);
             groups.remove(group);
             replicas.discard(id);
             succeeded(group, group.toString());
-            if (was) {
+            if (existed) {
                 LOG.info("deleted replica {} {}", group, what);
             }
             then.run();
@@ -273,7 +274,7 @@ public final class ReplicaReconciler {
     private void failed(UUID group, String what, Exception failure) {
         String reason = failure.toString();
         if (!Objects.equals(failing.put(group, reason), reason)) {
-            LOG.warn("{} ({}); it will be tried again", what, group, failure);
+            LOG.warn("{} ({}); it will be retried", what, group, failure);
         }
     }
 }

@@ -18,16 +18,16 @@ import org.junit.jupiter.api.Test;
 class LeaderBalancerTest {
     private final MemoryMetadata metadata = new MemoryMetadata(3);
     private final MemoryGroups groups = new MemoryGroups();
-    private final List<PartitionId> nudged = new ArrayList<>();
-    private final Set<Integer> unfit = new HashSet<>();
+    private final List<PartitionId> noOps = new ArrayList<>();
+    private final Set<Integer> ineligible = new HashSet<>();
     private final LeaderBalancer balancer = new LeaderBalancer(
-            1, metadata::image, groups, Duration.ofSeconds(2), node -> !unfit.contains(node), nudged::add);
+            1, metadata::image, groups, Duration.ofSeconds(2), node -> !ineligible.contains(node), noOps::add);
     private final RegisteredTopic orders = metadata.create("orders", 3, 3);
     /** Its preferred leader is node 2. */
     private final UUID second = orders.partitionId(1).asUuid();
 
     @Test
-    void aPartitionGoesToItsPreferredLeaderOnceThatWasThereForThreePasses() throws Exception {
+    void leadershipMovesToAPreferredLeaderThatWasEligibleForThreePasses() throws Exception {
         groups.lead(second, 7, follower(2, 0, 10), follower(3, 0, 10));
 
         passes(2);
@@ -48,7 +48,7 @@ class LeaderBalancerTest {
     }
 
     @Test
-    void aPreferredLeaderThatWasNotHeardOfOrIsFarBehindGetsNothing() throws Exception {
+    void aSilentOrLaggingPreferredLeaderGetsNoTransfer() throws Exception {
         groups.lead(second, 7, follower(2, 0, 5_000), follower(3, 0, 10));
         passes(5);
         groups.lead(second, 900, follower(2, 800, 10), follower(3, 0, 10));
@@ -58,9 +58,9 @@ class LeaderBalancerTest {
     }
 
     @Test
-    void aPreferredLeaderThatIsSuspectedGetsNothingHoweverRecentlyItWasHeardOf() throws Exception {
+    void aSuspectedPreferredLeaderGetsNoTransfer() throws Exception {
         groups.lead(second, 7, follower(2, 0, 10), follower(3, 0, 10));
-        unfit.add(2);
+        ineligible.add(2);
 
         passes(5);
 
@@ -68,7 +68,7 @@ class LeaderBalancerTest {
     }
 
     @Test
-    void aPreferredLeaderThatWasGoneInBetweenIsWatchedFromTheStart() throws Exception {
+    void anIneligiblePassResetsTheCount() throws Exception {
         groups.lead(second, 7, follower(2, 0, 10));
         passes(2);
         groups.lead(second, 7, follower(2, 0, 5_000));
@@ -80,18 +80,18 @@ class LeaderBalancerTest {
     }
 
     @Test
-    void anIdlePartitionIsNudgedUntilItsFollowerIsKnownToHaveEverything() throws Exception {
+    void anIdlePartitionGetsANoOpUntilItsFollowerIsKnownToBeCaughtUp() throws Exception {
         groups.lead(second, 7, follower(2, 7, 10));
         passes(2);
         groups.lead(second, 8, follower(2, 0, 10));
         passes(3);
 
-        assertThat(nudged).containsExactly(orders.partitionId(1));
+        assertThat(noOps).containsExactly(orders.partitionId(1));
         assertThat(groups.transfers).containsExactly(new Transfer(second, 2));
     }
 
     @Test
-    void afterAFailedTransferThePartitionIsLeftAloneForAWhile() throws Exception {
+    void aFailedTransferIsFollowedByABackoff() throws Exception {
         groups.lead(second, 7, follower(2, 0, 10));
         groups.transfersSucceed = false;
 
@@ -101,7 +101,7 @@ class LeaderBalancerTest {
     }
 
     @Test
-    void aNodeThatReturnsLeadershipAtOnceGetsNoneForAWhile() throws Exception {
+    void returnedLeadershipIsFollowedByABackoff() throws Exception {
         groups.lead(second, 7, follower(2, 0, 10));
         passes(3);
         groups.lead(second, 9, follower(2, 0, 10));
@@ -113,7 +113,7 @@ class LeaderBalancerTest {
 
     private void passes(int count) throws InterruptedException {
         for (int i = 0; i < count; i++) {
-            balancer.pass();
+            balancer.run();
         }
     }
 }

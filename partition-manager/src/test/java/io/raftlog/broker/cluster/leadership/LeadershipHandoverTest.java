@@ -13,12 +13,12 @@ import org.junit.jupiter.api.Test;
 
 class LeadershipHandoverTest {
     private final MemoryGroups groups = new MemoryGroups();
-    private final Set<Integer> unfit = new HashSet<>();
+    private final Set<Integer> ineligible = new HashSet<>();
     private final LeadershipHandover handover =
-            new LeadershipHandover(groups, Duration.ofSeconds(1), node -> !unfit.contains(node));
+            new LeadershipHandover(groups, Duration.ofSeconds(1), node -> !ineligible.contains(node));
 
     @Test
-    void everythingLedHereGoesToFollowersInTurn() throws Exception {
+    void allGroupsAreSpreadOverTheFollowers() throws Exception {
         for (int group = 0; group < 20; group++) {
             groups.lead(new UUID(1, group), 5, follower(2, 0, 10), follower(3, 0, 10));
         }
@@ -31,7 +31,7 @@ class LeadershipHandoverTest {
     }
 
     @Test
-    void aDeadOrLaggingFollowerIsNotAsked() throws Exception {
+    void aDeadOrLaggingFollowerIsSkipped() throws Exception {
         groups.lead(new UUID(1, 1), 500, follower(2, 400, 10), follower(3, 0, 9_000));
 
         handover.handOver(Duration.ofMinutes(1));
@@ -40,9 +40,9 @@ class LeadershipHandoverTest {
     }
 
     @Test
-    void whoMayNotLeadIsNotAskedHoweverGoodItsLog() throws Exception {
+    void anIneligibleFollowerIsSkippedEvenIfCaughtUp() throws Exception {
         groups.lead(new UUID(1, 1), 5, follower(2, 0, 10), follower(3, 1, 10));
-        unfit.add(2);
+        ineligible.add(2);
 
         int handedOver = handover.handOver(Duration.ofMinutes(1));
 
@@ -61,7 +61,7 @@ class LeadershipHandoverTest {
     }
 
     @Test
-    void whereThereIsNoTimeNothingIsAsked() throws Exception {
+    void aZeroTimeoutStartsNoTransfer() throws Exception {
         groups.lead(new UUID(1, 1), 5, follower(2, 0, 10));
 
         handover.handOver(Duration.ZERO);

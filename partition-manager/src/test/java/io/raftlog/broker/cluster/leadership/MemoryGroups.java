@@ -34,7 +34,7 @@ public final class MemoryGroups implements RaftGroups {
     public final Set<UUID> wiped = new HashSet<>();
     /** What each group was last opened with. */
     public final Map<UUID, ReplicaHistory> histories = new HashMap<>();
-    /** Nodes that do not answer. */
+    /** Nodes that do not respond. */
     public final Set<Integer> unreachable = new HashSet<>();
 
     /** Run after each removal. */
@@ -87,7 +87,7 @@ public final class MemoryGroups implements RaftGroups {
         return !unreachable.contains(node.nodeId());
     }
 
-    /** Done at once, and never fails. */
+    /** Completes immediately, and never fails. */
     @Override
     public CompletableFuture<Void> setMembers(UUID groupId, List<RaftMember> voters) {
         Set<Integer> ids = voters.stream().map(RaftMember::nodeId).collect(Collectors.toSet());

@@ -14,86 +14,86 @@ class RefusalHandoverTest {
     private static final UUID GROUP = new UUID(17, 42);
 
     private final MemoryGroups groups = new MemoryGroups();
-    private final AtomicBoolean low = new AtomicBoolean();
-    private final AtomicBoolean serves = new AtomicBoolean(true);
+    private final AtomicBoolean diskLow = new AtomicBoolean();
+    private final AtomicBoolean ready = new AtomicBoolean(true);
     private final Set<Integer> alsoRefusing = new HashSet<>();
     private final RefusalHandover handover = new RefusalHandover(
-            low::get, serves::get, groups, Duration.ofSeconds(2), node -> !alsoRefusing.contains(node));
+            diskLow::get, ready::get, groups, Duration.ofSeconds(2), node -> !alsoRefusing.contains(node));
 
     @Test
-    void withSpaceEnoughLeadershipStays() throws Exception {
+    void withEnoughSpaceLeadershipStays() throws Exception {
         groups.lead(GROUP, 7, follower(2, 0, 10));
 
-        handover.pass();
+        handover.run();
 
         assertThat(groups.transfers).isEmpty();
     }
 
     @Test
-    void shortOfSpaceANodeHandsEverythingToCaughtUpFollowers() throws Exception {
+    void aNodeWithLowDiskSpaceHandsOverToCaughtUpFollowers() throws Exception {
         groups.lead(GROUP, 100, follower(2, 90, 10), follower(3, 0, 10));
-        low.set(true);
+        diskLow.set(true);
 
-        handover.pass();
+        handover.run();
 
         assertThat(groups.transfers).containsExactly(new MemoryGroups.Transfer(GROUP, 3));
     }
 
     @Test
-    void whatComesBackOrCouldNotGoIsGivenAwayAgain() throws Exception {
-        low.set(true);
+    void failedAndReturnedTransfersAreRetried() throws Exception {
+        diskLow.set(true);
         groups.transfersSucceed = false;
         groups.lead(GROUP, 7, follower(2, 0, 10));
-        handover.pass();
+        handover.run();
         groups.transfersSucceed = true;
-        handover.pass();
+        handover.run();
         groups.lead(GROUP, 8, follower(2, 0, 10));
-        handover.pass();
+        handover.run();
 
         assertThat(groups.transfers).hasSize(3);
     }
 
     @Test
-    void whatANodeLeadsThatDoesNotComeToServeGoesToOneThatDoes() throws Exception {
-        serves.set(false);
+    void aNodeThatStaysUnreadyHandsOverToAReadyOne() throws Exception {
+        ready.set(false);
         alsoRefusing.add(2);
         groups.lead(GROUP, 7, follower(2, 0, 10), follower(3, 0, 10));
 
-        // It is only starting.
-        for (int look = 0; look < 5; look++) {
-            handover.pass();
+        // The node is within its startup grace period.
+        for (int pass = 0; pass < 5; pass++) {
+            handover.run();
         }
         assertThat(groups.transfers).isEmpty();
 
-        handover.pass();
+        handover.run();
         assertThat(groups.transfers).containsExactly(new MemoryGroups.Transfer(GROUP, 3));
         groups.lead(GROUP, 8, follower(3, 0, 10));
-        handover.pass();
+        handover.run();
         assertThat(groups.transfers).hasSize(2);
     }
 
     @Test
-    void onceItServesLeadershipStays() throws Exception {
-        serves.set(false);
-        for (int look = 0; look < 6; look++) {
-            handover.pass();
+    void onceTheNodeIsReadyLeadershipStays() throws Exception {
+        ready.set(false);
+        for (int pass = 0; pass < 6; pass++) {
+            handover.run();
         }
-        serves.set(true);
+        ready.set(true);
         groups.lead(GROUP, 7, follower(2, 0, 10));
 
-        handover.pass();
+        handover.run();
 
         assertThat(groups.transfers).isEmpty();
     }
 
     @Test
     void withoutAReadySuccessorLeadershipStays() throws Exception {
-        serves.set(false);
+        ready.set(false);
         alsoRefusing.addAll(Set.of(2, 3));
         groups.lead(GROUP, 100, follower(2, 0, 10), follower(3, 0, 10));
 
-        for (int look = 0; look < 6; look++) {
-            handover.pass();
+        for (int pass = 0; pass < 6; pass++) {
+            handover.run();
         }
 
         assertThat(groups.transfers).isEmpty();
@@ -102,10 +102,10 @@ class RefusalHandoverTest {
     @Test
     void withoutASuccessorWithSpaceLeadershipStays() throws Exception {
         groups.lead(GROUP, 100, follower(2, 0, 10), follower(3, 0, 10));
-        low.set(true);
+        diskLow.set(true);
         alsoRefusing.addAll(Set.of(2, 3));
 
-        handover.pass();
+        handover.run();
 
         assertThat(groups.transfers).isEmpty();
     }

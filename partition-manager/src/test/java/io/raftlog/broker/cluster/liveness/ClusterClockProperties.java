@@ -19,7 +19,7 @@ import net.jqwik.api.constraints.Size;
 class ClusterClockProperties {
     private static final long NOW_MS = 1_800_000_000_000L;
     private static final long YEARS_MS = 1_000_000_000_000L;
-    private static final int RIGHT_WITHIN_MS = 500;
+    private static final int MAX_SKEW_MS = 500;
 
     private final AtomicLong nanos = new AtomicLong(-5);
 
@@ -28,14 +28,14 @@ class ClusterClockProperties {
         var clock = new ClusterClock(
                 () -> Instant.ofEpochMilli(clocks.get(0) + TimeUnit.NANOSECONDS.toMillis(nanos.get())), nanos::get);
         for (int node = 1; node < clocks.size(); node++) {
-            clock.told(node, clocks.get(node) + TimeUnit.NANOSECONDS.toMillis(nanos.get()));
+            clock.onHeartbeat(node, clocks.get(node) + TimeUnit.NANOSECONDS.toMillis(nanos.get()));
         }
         return clock;
     }
 
     @Property
-    void whatAMinorityOfClocksShowsDoesNotMatter(
-            @ForAll @Size(min = 1, max = 5) List<@LongRange(min = -RIGHT_WITHIN_MS, max = RIGHT_WITHIN_MS) Long> nodes,
+    void aMinorityOfWrongClocksHasNoEffect(
+            @ForAll @Size(min = 1, max = 5) List<@LongRange(min = -MAX_SKEW_MS, max = MAX_SKEW_MS) Long> nodes,
             @ForAll @Size(2) List<@LongRange(min = -YEARS_MS, max = YEARS_MS) Long> wrong,
             @ForAll @IntRange(max = 2) int howMany,
             @ForAll long order,
@@ -50,9 +50,9 @@ class ClusterClockProperties {
 
         nanos.addAndGet(laterNanos);
 
-        long right = NOW_MS + TimeUnit.NANOSECONDS.toMillis(nanos.get());
-        assertThat(clock.millis()).isBetween(right - RIGHT_WITHIN_MS - 1, right + RIGHT_WITHIN_MS + 1);
-        assertThat(clock.laterMillis()).isBetween(right - RIGHT_WITHIN_MS - 1, right + RIGHT_WITHIN_MS + 1);
+        long correct = NOW_MS + TimeUnit.NANOSECONDS.toMillis(nanos.get());
+        assertThat(clock.millis()).isBetween(correct - MAX_SKEW_MS - 1, correct + MAX_SKEW_MS + 1);
+        assertThat(clock.laterMillis()).isBetween(correct - MAX_SKEW_MS - 1, correct + MAX_SKEW_MS + 1);
     }
 
     @Property
@@ -66,7 +66,7 @@ class ClusterClockProperties {
     }
 
     @Property
-    void aNodeThatIsNoMoreDoesNotCount(@ForAll @LongRange(min = 0, max = YEARS_MS) long other) {
+    void aRemovedNodeDoesNotCount(@ForAll @LongRange(min = 0, max = YEARS_MS) long other) {
         ClusterClock clock = clock(List.of(NOW_MS, other));
 
         clock.retain(Set.of());

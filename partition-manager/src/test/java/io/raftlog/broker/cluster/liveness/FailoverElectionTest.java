@@ -24,24 +24,24 @@ class FailoverElectionTest {
      * just elected.
      */
     @Test
-    void aCandidateInManyGroupsWaitsLongerBeforeItTriesAgain() {
-        assertThat(triesAgainAfter(1, 500)).isEqualTo(1);
-        assertThat(triesAgainAfter(34, 500)).isZero();
-        assertThat(triesAgainAfter(34, 1_000)).isEqualTo(34);
+    void aCandidateInManyGroupsBacksOffLonger() {
+        assertThat(retriesAfter(1, 500)).isEqualTo(1);
+        assertThat(retriesAfter(34, 500)).isZero();
+        assertThat(retriesAfter(34, 1_000)).isEqualTo(34);
     }
 
-    /** In how many groups it is a candidate again so long after its first attempt, if no leader was elected. */
-    private static int triesAgainAfter(int groups, long ms) {
+    /** The number of groups in which the node retries this long after a first attempt that elected no leader. */
+    private static int retriesAfter(int groups, long ms) {
         List<ElectableReplica> replicas = IntStream.range(0, groups)
                 .mapToObj(group -> new ElectableReplica(
                         new UUID(7, group), DEAD, Set.of(DEAD, 2, 3), new EntryPosition(4, 9), false))
                 .toList();
-        var succession = new FailoverElection(2, DEAD, SETTINGS);
-        succession.observe(replicas, 0);
-        var leave = new PreVoteResponse(false, Collections.nCopies(groups, PreVote.GRANTED));
-        assertThat(succession.receivePreVotes(succession.preVotesToRequest(50), Map.of(3, leave), 50))
+        var election = new FailoverElection(2, DEAD, SETTINGS);
+        election.observe(replicas, 0);
+        var granted = new PreVoteResponse(false, Collections.nCopies(groups, PreVote.GRANTED));
+        assertThat(election.receivePreVotes(election.preVotesToRequest(50), Map.of(3, granted), 50))
                 .hasSize(groups);
 
-        return succession.preVotesToRequest(50 + ms).size();
+        return election.preVotesToRequest(50 + ms).size();
     }
 }

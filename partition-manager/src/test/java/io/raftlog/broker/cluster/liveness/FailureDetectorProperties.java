@@ -36,13 +36,13 @@ class FailureDetectorProperties {
     }
 
     @Property(tries = 200)
-    void whatAKilledNodeLedHasANewLeaderWithinABound(@ForAll long seed, @ForAll @IntRange(max = 2) int delay) {
+    void theGroupsOfAKilledLeaderFailOverWithinABound(@ForAll long seed, @ForAll @IntRange(max = 2) int delay) {
         Random random = new Random(seed);
         SimulatedCluster cluster = cluster(random, delay, 1);
         cluster.runFor(1_000);
 
         cluster.kill(1);
-        // Time to suspect the node, to wait until the logs are stable, and for a request and its answer, some of them
+        // Time to suspect the node, to wait until the logs are stable, and for a request and its response, some of them
         // twice.
         cluster.runFor(1_000);
 
@@ -72,15 +72,15 @@ class FailureDetectorProperties {
 
     @Property(tries = 200)
     void anElectionWithoutAWinnerIsFollowedByAnother(
-            @ForAll long seed, @ForAll @IntRange(max = 2) int delay, @ForAll @IntRange(min = 1, max = 3) int inVain) {
+            @ForAll long seed, @ForAll @IntRange(max = 2) int delay, @ForAll @IntRange(min = 1, max = 3) int failures) {
         SimulatedCluster cluster = cluster(new Random(seed), delay, 1);
         cluster.runFor(1_000);
 
-        cluster.electInVain(inVain);
+        cluster.failElections(failures);
         cluster.kill(1);
         // Each attempt takes as long as the first, and the pause doubles after each failed one.
         long pause = SimulatedCluster.SETTINGS.electionTimeoutMs() + ElectionTimeoutMargin.extraMs(GROUPS);
-        cluster.runFor((inVain + 1) * 1_000L + ((1L << inVain) - 1) * pause);
+        cluster.runFor((failures + 1) * 1_000L + ((1L << failures) - 1) * pause);
 
         assertThat(cluster.leaders.values()).doesNotContain(0, 1);
     }
@@ -90,7 +90,7 @@ class FailureDetectorProperties {
         SimulatedCluster cluster = cluster(new Random(seed), delay, 1);
         cluster.runFor(1_000);
 
-        cluster.electInVain(Integer.MAX_VALUE);
+        cluster.failElections(Integer.MAX_VALUE);
         cluster.kill(1);
         cluster.runFor(60_000);
 
@@ -114,7 +114,7 @@ class FailureDetectorProperties {
     }
 
     @Property(tries = 100)
-    void aNodeThatAnotherStillHearsLosesNothing(@ForAll long seed, @ForAll @IntRange(max = 1) int delay) {
+    void aNodeThatAnotherStillReachesKeepsItsLeadership(@ForAll long seed, @ForAll @IntRange(max = 1) int delay) {
         SimulatedCluster cluster = cluster(new Random(seed), delay, 1);
         cluster.runFor(1_000);
 
@@ -144,7 +144,7 @@ class FailureDetectorProperties {
     }
 
     @Property(tries = 100)
-    void aNodeThatWasPausedSuspectsNoOtherForIt(@ForAll long seed, @ForAll @IntRange(min = 1, max = 60) int seconds) {
+    void aNodesOwnPauseDoesNotMakeItSuspectOthers(@ForAll long seed, @ForAll @IntRange(min = 1, max = 60) int seconds) {
         SimulatedCluster cluster = cluster(new Random(seed), 1, 3);
         cluster.runFor(1_000);
 
@@ -156,7 +156,7 @@ class FailureDetectorProperties {
     }
 
     @Property(tries = 50)
-    void withFiveNodesTwoMayGo(@ForAll long seed, @ForAll @IntRange(max = 2) int delay) {
+    void fiveNodesTolerateTwoFailures(@ForAll long seed, @ForAll @IntRange(max = 2) int delay) {
         Random random = new Random(seed);
         SimulatedCluster cluster = new SimulatedCluster(5, random, delay);
         groups(cluster, random, 1, 5);
@@ -174,16 +174,16 @@ class FailureDetectorProperties {
     void busyVotersDelayTheFailoverButDoNotPreventIt(
             @ForAll long seed,
             @ForAll @IntRange(min = 3, max = 5) int nodes,
-            @ForAll @IntRange(min = 150, max = 1_000) int answerDelayMs) {
+            @ForAll @IntRange(min = 150, max = 1_000) int responseDelayMs) {
         Random random = new Random(seed);
         SimulatedCluster cluster = new SimulatedCluster(nodes, random, 1);
         groups(cluster, random, 1, nodes);
-        // With more than three nodes, node 2 answers at once, which is no majority yet.
-        IntStream.rangeClosed(nodes == 3 ? 2 : 3, nodes).forEach(node -> cluster.delayAnswers(node, answerDelayMs));
+        // With more than three nodes, node 2 responds immediately, which is not a quorum yet.
+        IntStream.rangeClosed(nodes == 3 ? 2 : 3, nodes).forEach(node -> cluster.delayResponses(node, responseDelayMs));
         cluster.runFor(1_000);
 
         cluster.kill(1);
-        cluster.runFor(1_000 + 8L * answerDelayMs);
+        cluster.runFor(1_000 + 8L * responseDelayMs);
 
         assertThat(cluster.leaders.values()).doesNotContain(0, 1);
     }
@@ -203,7 +203,7 @@ class FailureDetectorProperties {
     }
 
     @Property(tries = 50)
-    void whatADeadNodeLedIsSpreadOverTheOthers(@ForAll long seed) {
+    void theGroupsOfADeadLeaderAreSpreadOverTheOthers(@ForAll long seed) {
         Random random = new Random(seed);
         SimulatedCluster cluster = new SimulatedCluster(3, random, 1);
         for (int i = 0; i < 100; i++) {

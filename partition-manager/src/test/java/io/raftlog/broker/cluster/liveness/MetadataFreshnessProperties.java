@@ -16,49 +16,50 @@ class MetadataFreshnessProperties {
     private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 5);
     private final AtomicLong own = new AtomicLong();
 
-    private MetadataFreshness copies(long version) {
+    private MetadataFreshness freshness(long version) {
         own.set(version);
         return new MetadataFreshness(own::get, nanos::get);
     }
 
     @Property
-    void aCopyThatFollowsWithinATimeIsNeverOlderThanThat(
-            @ForAll @Size(max = 100) List<@IntRange(max = 100) Integer> told, @ForAll @IntRange(max = 5) int late) {
-        MetadataFreshness copies = copies(0);
-        for (int second = 0; second < told.size() + late; second++) {
-            if (second < told.size()) {
-                copies.told(1 + second % 2, told.get(second));
+    void theReportedAgeNeverExceedsTheReplicationLag(
+            @ForAll @Size(max = 100) List<@IntRange(max = 100) Integer> reported,
+            @ForAll @IntRange(max = 5) int lagSeconds) {
+        MetadataFreshness freshness = freshness(0);
+        for (int second = 0; second < reported.size() + lagSeconds; second++) {
+            if (second < reported.size()) {
+                freshness.onHeartbeat(1 + second % 2, reported.get(second));
             }
-            if (second >= late) {
-                own.accumulateAndGet(told.get(second - late), Math::max);
+            if (second >= lagSeconds) {
+                own.accumulateAndGet(reported.get(second - lagSeconds), Math::max);
             }
             nanos.addAndGet(Duration.ofSeconds(1).toNanos());
 
-            copies.lag().ifPresent(lag -> {
-                assertThat(lag.age()).isLessThanOrEqualTo(Duration.ofSeconds(late));
+            freshness.lag().ifPresent(lag -> {
+                assertThat(lag.age()).isLessThanOrEqualTo(Duration.ofSeconds(lagSeconds));
                 assertThat(lag.ownVersion()).isLessThan(lag.otherVersion());
             });
         }
-        assertThat(copies.lag()).isEmpty();
+        assertThat(freshness.lag()).isEmpty();
     }
 
     @Property
     void theAgeOfAStaleCopyCountsFromTheFirstVersionThatItLacks(
             @ForAll @Size(max = 20) List<@IntRange(max = STAYS_BEHIND_AT) Integer> before,
             @ForAll @Size(min = 1, max = 20) List<@IntRange(min = STAYS_BEHIND_AT + 1, max = 100) Integer> after) {
-        MetadataFreshness copies = copies(STAYS_BEHIND_AT);
+        MetadataFreshness freshness = freshness(STAYS_BEHIND_AT);
         for (int version : before) {
-            copies.told(1, version);
+            freshness.onHeartbeat(1, version);
             nanos.addAndGet(Duration.ofSeconds(1).toNanos());
         }
-        assertThat(copies.lag()).isEmpty();
+        assertThat(freshness.lag()).isEmpty();
 
         for (int version : after) {
-            copies.told(2, version);
+            freshness.onHeartbeat(2, version);
             nanos.addAndGet(Duration.ofSeconds(1).toNanos());
         }
 
-        assertThat(copies.lag())
+        assertThat(freshness.lag())
                 .contains(
                         new MetadataFreshness.Lag(STAYS_BEHIND_AT, after.get(0), 2, Duration.ofSeconds(after.size())));
     }

@@ -34,7 +34,7 @@ final class SimulatedCluster {
         private final Map<UUID, EntryPosition> logs = new HashMap<>();
 
         private long pausedUntilMs;
-        private long answerDelayMs;
+        private long responseDelayMs;
         private boolean dead;
 
         Member(int node) {
@@ -57,7 +57,7 @@ final class SimulatedCluster {
 
     private final RandomGenerator random;
     private final int maxDelayTicks;
-    private int electionsInVain;
+    private int failedElections;
     private final Map<List<Integer>, Long> streamBusyUntilMs = new HashMap<>();
     private final TreeMap<Long, List<Runnable>> inFlight = new TreeMap<>();
     private long nowMs;
@@ -95,19 +95,19 @@ final class SimulatedCluster {
         });
     }
 
-    /** The node sends nothing and handles nothing for so long; messages to it wait. */
+    /** The node sends nothing and handles nothing for this time; messages to it wait. */
     void pause(int node, long forMs) {
         member(node).pausedUntilMs = nowMs + forMs;
     }
 
-    /** The node's heartbeats are in time, but its answers to pre-vote requests take so much longer. */
-    void delayAnswers(int node, long delayMs) {
-        member(node).answerDelayMs = delayMs;
+    /** The node's heartbeats are in time, but its responses to pre-vote requests are delayed. */
+    void delayResponses(int node, long delayMs) {
+        member(node).responseDelayMs = delayMs;
     }
 
-    /** The next so many elections of each group have no winner. */
-    void electInVain(int times) {
-        electionsInVain = times;
+    /** Makes this many elections of each group end without a winner. */
+    void failElections(int times) {
+        failedElections = times;
     }
 
     void cut(int one, int other) {
@@ -140,16 +140,19 @@ final class SimulatedCluster {
     }
 
     private void tick(int node, Member member) {
-        long attentive = member.clock.tick(nowMs * 1_000_000);
+        long localMs = member.clock.tick(nowMs * 1_000_000);
         if (nowMs % SETTINGS.heartbeatInterval().toMillis() == 0) {
             members.forEach((other, watcher) -> {
                 if (other != node && !isCut(node, other)) {
-                    onStream(node, other, () -> watcher.detector.beat(node, member.incarnation, watcher.clock.nowMs()));
+                    onStream(
+                            node,
+                            other,
+                            () -> watcher.detector.onHeartbeat(node, member.incarnation, watcher.clock.nowMs()));
                 }
             });
         }
-        for (FailureDetector.PendingPreVote ask : member.detector.tick(() -> replicas(member), attentive)) {
-            new Asked(node, ask).begin();
+        for (FailureDetector.PendingPreVote pending : member.detector.tick(() -> replicas(member), localMs)) {
+            new PreVoteRound(node, pending).begin();
         }
     }
 
@@ -160,44 +163,45 @@ final class SimulatedCluster {
                 .toList();
     }
 
-    /** One request to several nodes. It ends once all have answered, or at the timeout. */
-    private final class Asked {
+    /** One request to several nodes. It ends once all have responded, or at the timeout. */
+    private final class PreVoteRound {
         private final int node;
-        private final FailureDetector.PendingPreVote ask;
-        private final Map<Integer, PreVoteResponse> opinions = new HashMap<>();
-        private boolean concluded;
+        private final FailureDetector.PendingPreVote pending;
+        private final Map<Integer, PreVoteResponse> responses = new HashMap<>();
+        private boolean completed;
 
-        Asked(int node, FailureDetector.PendingPreVote ask) {
+        PreVoteRound(int node, FailureDetector.PendingPreVote pending) {
             this.node = node;
-            this.ask = ask;
+            this.pending = pending;
         }
 
         void begin() {
-            for (int other : ask.nodes()) {
+            for (int other : pending.nodes()) {
                 if (!isCut(node, other)) {
-                    later(() -> deliver(other, () -> answer(other, member(other))));
+                    later(() -> deliver(other, () -> respond(other, member(other))));
                 }
             }
-            // After answers with the same delay: only those of slower networks are lost.
-            inFlight.computeIfAbsent(nowMs + ask.timeout().toMillis() + 1, at -> new ArrayList<>())
-                    .add(this::conclude);
+            // One millisecond later, so that a response that arrives exactly at the timeout counts.
+            inFlight.computeIfAbsent(nowMs + pending.timeout().toMillis() + 1, at -> new ArrayList<>())
+                    .add(this::complete);
         }
 
-        private void answer(int other, Member asked) {
-            PreVoteResponse opinion = asked.detector.answerPreVote(ask.request(), replicas(asked), asked.clock.nowMs());
-            later(asked.answerDelayMs, () -> {
-                opinions.put(other, opinion);
-                if (opinions.keySet().equals(ask.nodes())) {
-                    conclude();
+        private void respond(int other, Member voter) {
+            PreVoteResponse response =
+                    voter.detector.answerPreVote(pending.request(), replicas(voter), voter.clock.nowMs());
+            later(voter.responseDelayMs, () -> {
+                responses.put(other, response);
+                if (responses.keySet().equals(pending.nodes())) {
+                    complete();
                 }
             });
         }
 
-        private void conclude() {
+        private void complete() {
             Member member = member(node);
-            if (!concluded && !member.dead) {
-                concluded = true;
-                for (UUID group : member.detector.receivePreVotes(ask.request(), opinions, member.clock.nowMs())) {
+            if (!completed && !member.dead) {
+                completed = true;
+                for (UUID group : member.detector.receivePreVotes(pending.request(), responses, member.clock.nowMs())) {
                     elections.add(new Election(group, node, nowMs));
                     later(() -> elect(node, group));
                 }
@@ -207,7 +211,7 @@ final class SimulatedCluster {
 
     /** As in Raft: nodes that run vote for the candidate unless their log is longer. */
     private void elect(int node, UUID group) {
-        if (electionCounts.merge(group, 1, Integer::sum) <= electionsInVain) {
+        if (electionCounts.merge(group, 1, Integer::sum) <= failedElections) {
             leaders.put(group, 0);
             return;
         }

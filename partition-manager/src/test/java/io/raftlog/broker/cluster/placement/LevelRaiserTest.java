@@ -12,7 +12,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class LevelRaiserTest {
-    private static final long DAY = LevelRaiser.AFTER.toNanos();
+    private static final long DAY = LevelRaiser.DELAY.toNanos();
     private static final Command TO_2 = Commands.raiseLevel(2, Set.of(1, 2, 3));
 
     private final MemoryMetadata metadata = new MemoryMetadata(3);
@@ -20,40 +20,40 @@ class LevelRaiserTest {
     private final LevelRaiser raiser = new LevelRaiser(new NodeLevels(node -> newest.getOrDefault(node, 0)));
 
     @Test
-    void theLevelRisesADayAfterEveryNodeCanDoTheNextOne() {
+    void theLevelRisesADayAfterEveryNodeSupportsTheNextOne() {
         newest.put(3, 1);
-        assertThat(raiser.look(metadata.image(), true, 0)).isEmpty();
-        assertThat(raiser.look(metadata.image(), true, 2 * DAY)).isEmpty();
+        assertThat(raiser.poll(metadata.image(), true, 0)).isEmpty();
+        assertThat(raiser.poll(metadata.image(), true, 2 * DAY)).isEmpty();
 
         newest.put(3, 2);
-        assertThat(raiser.look(metadata.image(), true, 3 * DAY)).isEmpty();
-        assertThat(raiser.look(metadata.image(), true, 4 * DAY - 1)).isEmpty();
-        assertThat(raiser.look(metadata.image(), true, 4 * DAY)).contains(TO_2);
+        assertThat(raiser.poll(metadata.image(), true, 3 * DAY)).isEmpty();
+        assertThat(raiser.poll(metadata.image(), true, 4 * DAY - 1)).isEmpty();
+        assertThat(raiser.poll(metadata.image(), true, 4 * DAY)).contains(TO_2);
     }
 
     @Test
-    void theDayBeginsAnewWhenANodeGoesBackOrIsNotHeard() {
-        raiser.look(metadata.image(), true, 0);
+    void theDelayRestartsWhenANodeIsDowngradedOrUnreachable() {
+        raiser.poll(metadata.image(), true, 0);
         newest.remove(2);
-        raiser.look(metadata.image(), true, DAY - 1);
+        raiser.poll(metadata.image(), true, DAY - 1);
         newest.put(2, 2);
 
-        assertThat(raiser.look(metadata.image(), true, DAY)).isEmpty();
-        assertThat(raiser.look(metadata.image(), true, 2 * DAY)).contains(TO_2);
+        assertThat(raiser.poll(metadata.image(), true, DAY)).isEmpty();
+        assertThat(raiser.poll(metadata.image(), true, 2 * DAY)).contains(TO_2);
     }
 
     @Test
     void onlyTheLeaderRaisesIt() {
-        raiser.look(metadata.image(), false, 0);
+        raiser.poll(metadata.image(), false, 0);
 
-        assertThat(raiser.look(metadata.image(), false, DAY)).isEmpty();
+        assertThat(raiser.poll(metadata.image(), false, DAY)).isEmpty();
     }
 
     @Test
     void aRaisedClusterIsNotRaisedAgain() {
         metadata.apply(TO_2);
-        raiser.look(metadata.image(), true, 0);
+        raiser.poll(metadata.image(), true, 0);
 
-        assertThat(raiser.look(metadata.image(), true, DAY)).isEmpty();
+        assertThat(raiser.poll(metadata.image(), true, DAY)).isEmpty();
     }
 }

@@ -23,7 +23,7 @@ class MetadataVoterStatusTest {
     private final MetadataVoterStatus vote = new MetadataVoterStatus(3, METADATA, groups, state::image);
 
     @Test
-    void aRegisteredNodeThatDoesNotKeepTheMetadataSaysSo() {
+    void aRegisteredNodeThatIsNotAVoterHasANotice() {
         register();
         assertThat(vote.notices()).hasSize(1);
 
@@ -39,7 +39,7 @@ class MetadataVoterStatusTest {
     }
 
     @Test
-    void aNodeThatIsNotRegisteredYetHasNothingToSay() {
+    void anUnregisteredNodeHasNoNotice() {
         assertThat(vote.notices()).isEmpty();
     }
 

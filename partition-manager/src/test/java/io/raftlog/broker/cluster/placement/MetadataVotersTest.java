@@ -25,7 +25,7 @@ class MetadataVotersTest {
     }
 
     @Test
-    void thoseWhoComeAreTakenInOneAfterTheOther() {
+    void newNodesBecomeVotersOneAtATime() {
         passes(4);
 
         assertThat(groups.changes).containsExactly(Set.of(1, 2, 3, 4), Set.of(1, 2, 3, 4, 5));
@@ -48,7 +48,7 @@ class MetadataVotersTest {
 
     private void passes(int count) {
         for (int i = 0; i < count; i++) {
-            voters.pass(metadata.image());
+            voters.run(metadata.image());
         }
     }
 }

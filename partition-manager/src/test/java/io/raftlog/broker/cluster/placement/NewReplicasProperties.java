@@ -29,8 +29,7 @@ import net.jqwik.api.lifecycle.AfterTry;
 import net.jqwik.api.lifecycle.BeforeTry;
 
 /**
- * A node that is killed again and again, and loses replicas while it is down. One that was open may have acknowledged
- * entries, whatever the metadata know of it, so it must never vote with an empty log.
+ * A node that is killed repeatedly, and loses replicas while it is down. A replica that was open may have acknowledged entries, whatever the metadata says, so it must never vote with an empty log.
  */
 class NewReplicasProperties {
     private static final int STEPS = 40;
@@ -48,7 +47,7 @@ class NewReplicasProperties {
         FileTree.delete(folder);
     }
 
-    /** The files of the groups are on a disk; what they are is of no interest here. */
+    /** The files of replicas do not matter for this property. */
     private static final class NoFiles implements LocalReplicas {
         @Override
         public Set<PartitionId> onDisk() {
@@ -101,7 +100,7 @@ class NewReplicasProperties {
                 }
                 case 5 ->
                     List.copyOf(metadata.image().membership().reassignments().values())
-                            .forEach(this::leaderDoesItsPart);
+                            .forEach(this::completeLeaderStep);
                 default -> reconcile();
             }
         }
@@ -142,7 +141,7 @@ class NewReplicasProperties {
             groups.statuses.put(group, new RaftGroupStatus(1, 1, false, false, 0, 0, List.of()));
         }
 
-        void leaderDoesItsPart(Reassignment step) {
+        void completeLeaderStep(Reassignment step) {
             if (step.phase() != Reassignment.Phase.WIPING) {
                 metadata.apply(Commands.stepDone(step));
             }
@@ -150,7 +149,7 @@ class NewReplicasProperties {
     }
 
     @Property(tries = 100)
-    void aReplicaThatWasOpenIsNeverTakenForANewOne(@ForAll long seed) throws IOException {
+    void aReplicaThatWasOpenIsNeverTreatedAsNew(@ForAll long seed) throws IOException {
         Node node = new Node(seed);
         for (int i = 0; i < STEPS; i++) {
             node.step();

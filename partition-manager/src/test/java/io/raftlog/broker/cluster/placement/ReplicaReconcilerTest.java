@@ -129,13 +129,13 @@ class ReplicaReconcilerTest {
     }
 
     @Test
-    void whatMustStayKeepsNothingFromGoingHoweverOftenTheMetadataChange() throws Exception {
+    void unknownGroupsDoNotBlockDeletionsWhileTheMetadataChanges() throws Exception {
         RegisteredTopic old = metadata.create("old", 4, 1);
         reconciler.reconcile(metadata.image());
         for (int i = 0; i < 20; i++) {
             UUID topic = UUID.nameUUIDFromBytes(new byte[] {(byte) i});
-            UUID stranger = new PartitionId(PartitionId.toTopicId(topic), 0).asUuid();
-            groups.add(stranger, List.of(), ReplicaHistory.UNKNOWN);
+            UUID unknown = new PartitionId(PartitionId.toTopicId(topic), 0).asUuid();
+            groups.add(unknown, List.of(), ReplicaHistory.UNKNOWN);
         }
         metadata.delete("old");
         MetadataImage before = metadata.image();
@@ -147,20 +147,20 @@ class ReplicaReconcilerTest {
     }
 
     @Test
-    void whatTheMetadataDoesNotMentionIsKept() throws Exception {
+    void groupsUnknownToTheMetadataAreKept() throws Exception {
         groups.add(METADATA, List.of(), ReplicaHistory.UNKNOWN);
-        UUID stranger = new PartitionId(PartitionId.toTopicId(new UUID(9, 9L << 32)), 0).asUuid();
-        groups.add(stranger, List.of(), ReplicaHistory.UNKNOWN);
+        UUID unknown = new PartitionId(PartitionId.toTopicId(new UUID(9, 9L << 32)), 0).asUuid();
+        groups.add(unknown, List.of(), ReplicaHistory.UNKNOWN);
 
         reconciler.reconcile(MetadataImage.EMPTY);
         reconciler.reconcile(metadata.image());
 
-        assertThat(groups.members).containsOnlyKeys(METADATA, stranger);
+        assertThat(groups.members).containsOnlyKeys(METADATA, unknown);
         assertThat(files.discarded).isEmpty();
     }
 
     @Test
-    void oneGroupThatDoesNotOpenKeepsNoOtherFromOpeningAndIsTriedAgain() {
+    void aGroupThatFailsToOpenIsRetriedAndDoesNotBlockOthers() {
         RegisteredTopic orders = metadata.create("orders", 2, 3);
         groups.broken.add(orders.partitionId(0).asUuid());
 
@@ -186,7 +186,7 @@ class ReplicaReconcilerTest {
     }
 
     @Test
-    void aQuarantinedReplicaIsNotOpenedAndKeepsTheNodeFromNothing() {
+    void aQuarantinedReplicaIsNotOpenedAndDoesNotBlockReadiness() {
         RegisteredTopic orders = metadata.create("orders", 2, 3);
         UUID broken = orders.partitionId(0).asUuid();
         groups.quarantined.put(broken, "its log is short");
@@ -223,7 +223,7 @@ class ReplicaReconcilerTest {
         groups.quarantined.put(broken.asUuid(), "its log is short");
         files.onDisk.add(broken);
         metadata.apply(Commands.rebuildReplica(broken, 1));
-        metadata.apply(Commands.stepDone(changing(broken)));
+        metadata.apply(Commands.stepDone(reassignment(broken)));
 
         reconciler.reconcile(metadata.image());
         assertThat(files.discarded).containsExactly(broken);
@@ -235,7 +235,7 @@ class ReplicaReconcilerTest {
     }
 
     @Test
-    void theOnlyReplicaOfAPartitionIsNeverGivenUp() {
+    void theOnlyReplicaOfAPartitionIsNeverRebuilt() {
         RegisteredTopic orders = metadata.create("orders", 1, 1);
         groups.quarantined.put(orders.partitionId(0).asUuid(), "its log is short");
 
@@ -245,22 +245,22 @@ class ReplicaReconcilerTest {
     }
 
     @Test
-    void aReplicaThatIsQuarantinedWhileItIsFilledIsFilledFromTheBeginning() {
+    void aRebuildRestartsIfTheNewReplicaIsQuarantined() {
         RegisteredTopic orders = metadata.create("orders", 1, 3);
         PartitionId broken = orders.partitionId(0);
         metadata.apply(Commands.rebuildReplica(broken, 1));
-        metadata.apply(Commands.stepDone(changing(broken)));
-        metadata.apply(Commands.stepDone(changing(broken)));
+        metadata.apply(Commands.stepDone(reassignment(broken)));
+        metadata.apply(Commands.stepDone(reassignment(broken)));
         groups.quarantined.put(broken.asUuid(), "its log is short");
 
         reconciler.reconcile(metadata.image());
         reports.forEach(metadata::apply);
 
-        assertThat(changing(broken).phase()).isEqualTo(Reassignment.Phase.REMOVING);
+        assertThat(reassignment(broken).phase()).isEqualTo(Reassignment.Phase.REMOVING);
     }
 
     @Test
-    void anEmptyReplicaOfANewPartitionIsNewAndLaterOneThatLostEverything() {
+    void anEmptyReplicaCountsAsLostOnceItWasReportedToHaveEntries() {
         RegisteredTopic orders = metadata.create("orders", 1, 3);
         PartitionId id = orders.partitionId(0);
         groups.wiped.add(id.asUuid());
@@ -280,9 +280,9 @@ class ReplicaReconcilerTest {
     }
 
     @Test
-    void onlyTheFirstTimeAReplicaIsOpenedItIsNewForCertain() {
+    void aReplicaIsNewOnlyTheFirstTimeItIsOpened() {
         reconciler.reconcile(metadata.image());
-        // While this node is down, so the others may elect a leader before it has an entry.
+        // The topic is created while this node is down, so the others may elect a leader before it has an entry.
         UUID orders = metadata.create("orders", 1, 3).partitionId(0).asUuid();
 
         start();
@@ -296,26 +296,26 @@ class ReplicaReconcilerTest {
     }
 
     @Test
-    void aNewReplicaThatCannotBeNotedIsNotOpenedAndTheOthersAre() throws Exception {
+    void aNewReplicaThatCannotBeRecordedIsNotOpenedAndTheOthersAre() throws Exception {
         UUID old = metadata.create("old", 1, 3).partitionId(0).asUuid();
         metadata.apply(Commands.replicasBegun(1, List.of(PartitionId.fromUuid(old))));
         metadata.create("orders", 4, 3);
-        Path inTheWay = java.nio.file.Files.createDirectory(folder.resolve("new"));
+        Path obstacle = java.nio.file.Files.createDirectory(folder.resolve("new"));
 
         assertThat(reconciler.reconcile(metadata.image())).isFalse();
         assertThat(groups.members).containsOnlyKeys(old);
 
-        FileTree.delete(inTheWay);
+        FileTree.delete(obstacle);
         assertThat(reconciler.reconcile(metadata.image())).isTrue();
         assertThat(groups.members).hasSizeGreaterThan(1);
     }
 
-    private Reassignment changing(PartitionId id) {
+    private Reassignment reassignment(PartitionId id) {
         return metadata.image().membership().reassignment(id).orElseThrow();
     }
 
     @Test
-    void whatIsLeftOfAQuarantinedReplicaGoesWithItsTopic() {
+    void aQuarantinedReplicaIsDeletedWithItsTopic() {
         RegisteredTopic orders = metadata.create("orders", 1, 3);
         groups.quarantined.put(orders.partitionId(0).asUuid(), "its log is short");
         reconciler.reconcile(metadata.image());

@@ -8,26 +8,26 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-class StaleMetadataNoticeTest {
+class NodeNoticesTest {
     private final AtomicLong version = new AtomicLong(120);
     private final AtomicLong nanos = new AtomicLong();
-    private final MetadataFreshness copies = new MetadataFreshness(version::get, nanos::get);
+    private final MetadataFreshness freshness = new MetadataFreshness(version::get, nanos::get);
 
     @Test
-    void aStaleCopyIsReportedUntilItHasCaughtUp() {
-        copies.told(1, 131);
+    void staleMetadataIsReportedUntilItHasCaughtUp() {
+        freshness.onHeartbeat(1, 131);
         nanos.addAndGet(Duration.ofSeconds(30).toNanos());
-        assertThat(StaleMetadataNotice.notices(3, copies)).isEmpty();
+        assertThat(NodeNotices.staleMetadata(3, freshness)).isEmpty();
 
         nanos.addAndGet(Duration.ofSeconds(12).toNanos());
-        copies.told(1, 190);
-        assertThat(StaleMetadataNotice.notices(3, copies)).singleElement().satisfies(notice -> {
+        freshness.onHeartbeat(1, 190);
+        assertThat(NodeNotices.staleMetadata(3, freshness)).singleElement().satisfies(notice -> {
             assertThat(notice.code()).isEqualTo(ErrorCode.METADATA_BEHIND);
             assertThat(notice.toString())
                     .contains("node 3 knows the metadata up to change 120; node 1 had change 131 42 s ago");
         });
 
         version.set(190);
-        assertThat(StaleMetadataNotice.notices(3, copies)).isEmpty();
+        assertThat(NodeNotices.staleMetadata(3, freshness)).isEmpty();
     }
 }
