@@ -40,6 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Consumer groups on three real nodes, over gRPC. */
+@Slow("waits for a session timeout, a new coordinator and the resolution of a pattern")
 class ConsumerGroupsTest {
     private static TestCluster nodes;
 
@@ -117,7 +118,6 @@ class ConsumerGroupsTest {
         assertThat(offset(group, 0)).isEqualTo(1);
     }
 
-    @Slow("waits for a session timeout")
     @Test
     void anExpiredMemberLearnsWhichMemberTookOver(@TempDir Path ownFolder) throws Exception {
         try (TestCluster single = new TestCluster(ownFolder, 1)
@@ -194,7 +194,6 @@ class ConsumerGroupsTest {
         assertThat(first.heartbeat().getError().getCode()).isEqualTo(ErrorCode.STALE_MEMBER_EPOCH.id());
     }
 
-    @Slow("the coordinator resolves patterns at most every ten seconds")
     @Test
     void aPatternMatchesTopicsCreatedLater() {
         createWithRecords("pattern-a", 1);
@@ -285,7 +284,6 @@ class ConsumerGroupsTest {
         assertThat(lag.getGroups(0).getPartitions(1).getBehindMs()).isZero();
     }
 
-    @Slow("waits for a new coordinator")
     @Test
     void aNewCoordinatorKeepsMembersAndOffsets() throws Exception {
         ByteString topic = createWithRecords("moved", 4);

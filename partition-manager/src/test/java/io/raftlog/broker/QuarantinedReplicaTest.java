@@ -1,5 +1,6 @@
 package io.raftlog.broker;
 
+import io.raftlog.tier.Slow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node with a replica that has lost its record of votes. */
+@Slow("stops and starts nodes")
 class QuarantinedReplicaTest {
     @TempDir
     private Path folder;
