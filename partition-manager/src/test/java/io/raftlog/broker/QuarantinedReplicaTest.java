@@ -1,12 +1,12 @@
 package io.raftlog.broker;
 
-import io.raftlog.tier.Slow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.GetNodeStatusResponse;
 import io.raftlog.protocol.v1.PartitionId;
+import io.raftlog.tier.Slow;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;

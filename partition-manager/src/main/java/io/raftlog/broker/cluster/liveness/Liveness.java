@@ -218,7 +218,8 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     private void requestPreVotes(PendingPreVote pending) {
         Map<Integer, CompletableFuture<PreVoteResponse>> futures = pending.nodes().stream()
                 .collect(Collectors.toMap(
-                        Function.identity(), node -> links.requestPreVotes(node, pending.request(), pending.timeout())));
+                        Function.identity(),
+                        node -> links.requestPreVotes(node, pending.request(), pending.timeout())));
         CompletableFuture.allOf(futures.values().toArray(CompletableFuture[]::new))
                 .whenComplete((all, failure) -> submit(() -> onPreVotes(pending.request(), futures)));
     }
