@@ -100,7 +100,8 @@ class LauncherTest {
                 javaHome.resolve("bin/java"),
                 "options=; while [ \"$1\" != -cp ]; do options=\"$options $1\"; shift; done; exec " + java
                         + " $options -version");
-        variables.put("RAFTLOG_JAVA_OPTS", "-XX:+UseLargePages -XX:LargePageSizeInBytes=3");
+        // JDK 17 and 25 warn about a young generation larger than the heap, and then start.
+        variables.put("RAFTLOG_JAVA_OPTS", "-Xmx64m -XX:MaxNewSize=128m");
 
         Run run = run(dist.resolve("bin/raftlog"), "consume", "payments");
 

@@ -159,7 +159,13 @@ class MainTest {
 
     @Test
     void aBrokenNodeConfigurationIsRefusedByItsKey() {
-        assertThat(run.run("server", "start", "--set", "nodeid=1")).isEqualTo(1);
+        // Otherwise the command would redirect the logs of this JVM to files in the working directory.
+        System.setProperty("logback.configurationFile", "logback.xml");
+        try {
+            assertThat(run.run("server", "start", "--set", "nodeid=1")).isEqualTo(1);
+        } finally {
+            System.clearProperty("logback.configurationFile");
+        }
 
         assertThat(run.stderr()).startsWith("RL-4002 ").contains("nodeid").contains("node.id");
     }
