@@ -34,7 +34,7 @@ public final class GroupSession implements Membership {
     private static final Duration LONG_POLL_TIMEOUT = Duration.ofSeconds(10);
 
     /**
-     * The minimum time between long polls, and between heartbeats outside the interval. Members release partitions one
+     * The minimum time between heartbeats that are sent ahead of the interval. Members release partitions one
      * by one, and a coordinator that changes the assignment with each response must not cause a busy loop.
      */
     private static final Duration MIN_HEARTBEAT_GAP = Duration.ofMillis(20);

@@ -188,8 +188,10 @@ final class GroupCommits implements OffsetCommits {
             // election.
             if (first.code().retriable() && mayRetry(attempt, MAX_RETRIABLE_ATTEMPTS)) {
                 CompletableFuture<Void> backoff = new CompletableFuture<>();
-                Runnable resume = () -> backoff.complete(null);
-                timer.later(RETRY_BACKOFF, resume, resume);
+                timer.later(
+                        RETRY_BACKOFF,
+                        () -> backoff.complete(null),
+                        () -> backoff.completeExceptionally(new CallFailedException(first)));
                 return backoff.thenCompose(elapsed -> attempt(remaining, attempt + 1));
             }
             return CompletableFuture.failedFuture(new CallFailedException(first));
