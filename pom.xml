@@ -574,13 +574,13 @@
       </properties>
     </profile>
     <profile>
-      <!-- The tests that are @LongRunning, and then all other properties. Seeds are random. -->
+      <!-- The tests that are @LongRunning, and then all other properties. They get random seeds and more tries. -->
       <id>long</id>
       <properties>
         <groups>long</groups>
         <raftlog.seed/>
         <excludedGroups/>
-        <tries.percent>100</tries.percent>
+        <tries.percent>300</tries.percent>
         <surefire.compiler/>
         <skip.random.seeds>${skipTests}</skip.random.seeds>
       </properties>

@@ -25,6 +25,7 @@ class BreakingConnectionsTest {
     private static final UUID GROUP = new UUID(3, 1);
     private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final int MIN_COMMANDS = 300;
+    private static final int MAX_COMMANDS = 30_000;
     private static final int MIN_BREAKS = 21;
     private static final int IN_FLIGHT = 30;
     private static final FailStop FAIL = (reason, cause) -> {
@@ -69,6 +70,7 @@ class BreakingConnectionsTest {
             int submitted = 0;
             while (submitted < MIN_COMMANDS
                     || relays.stream().mapToInt(BreakingRelay::broken).sum() < MIN_BREAKS) {
+                assertThat(submitted).as("the relays break connections").isLessThan(MAX_COMMANDS);
                 List<CompletableFuture<ByteBuffer>> pending = new ArrayList<>();
                 for (int i = 0; i < IN_FLIGHT; i++) {
                     var command = ByteBuffer.allocate(300).putInt(0, submitted++);
