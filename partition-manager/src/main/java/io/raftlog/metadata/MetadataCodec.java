@@ -27,9 +27,6 @@ import java.nio.ByteBuffer;
 
 /** Serializes the commands and replies of the metadata group, and converts the values in them. */
 public final class MetadataCodec {
-    /** The format of the commands of cluster level 1. */
-    private static final int BASE_FORMAT = 2;
-
     private MetadataCodec() {}
 
     /**
@@ -49,7 +46,7 @@ public final class MetadataCodec {
             // Level 1 nodes ignore this field. A change of it would not raise their metadata version.
             builder.getRegisterNodeBuilder().clearReplicaLimit();
         }
-        int minFormat = minLevel <= 1 ? BASE_FORMAT : Format.METADATA_COMMAND.at(minLevel);
+        int minFormat = Format.METADATA_COMMAND.at(Math.max(1, minLevel));
         return builder.setFormat(Format.METADATA_COMMAND.at(clusterLevel, minFormat))
                 .build()
                 .toByteString()

@@ -46,6 +46,7 @@ class KafkaTransactionsTest {
                 .withKafka()
                 .with(Map.of("auto.create.topics.enable", "true", "default.partitions", String.valueOf(PARTITIONS)))
                 .start();
+        nodes.awaitStable();
         kafka = new KafkaAccess(nodes);
     }
 

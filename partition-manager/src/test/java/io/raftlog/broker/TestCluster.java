@@ -46,6 +46,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.MetadataResponse;
 import org.awaitility.core.ConditionFactory;
 
 /**
@@ -158,8 +161,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * Waits until a single request can be relied on: all running nodes are ready, have the same metadata and know the
-     * same leaders, no replica is moving, and each partition is led by its preferred leader if that node is running.
+     * Waits until a single request can be relied on: all running nodes are ready, have the same metadata and know the same leaders and brokers, no replica is moving, and each partition is led by its preferred leader if that node is running.
      * Every Raft group must have a quorum.
      */
     void awaitStable() {
@@ -174,12 +176,23 @@ final class TestCluster implements AutoCloseable {
                 assertThat(status.getReady()).as("node %d is ready", nodeId).isTrue();
                 assertThat(status.getMetadataLeaderId()).isEqualTo(metadata.getMetadataLeaderId());
                 assertThat(metadata(nodeId).getMetadataVersion()).isEqualTo(metadata.getMetadataVersion());
+                if (kafka) {
+                    // A node lists another one as a broker only after its first heartbeat.
+                    assertThat(kafkaBrokers(nodeId)).containsExactlyInAnyOrderElementsOf(runningIds());
+                }
                 statuses.put(nodeId, status);
             }
             for (TopicInfo topic : metadata.getTopicsList()) {
                 topic.getPartitionsList().forEach(partition -> assertStable(topic, partition, statuses));
             }
         });
+    }
+
+    private List<Integer> kafkaBrokers(int nodeId) throws IOException {
+        try (var client = new RawKafkaClient(node(nodeId).kafkaAddress().orElseThrow())) {
+            var response = (MetadataResponse) client.call(ApiKeys.METADATA, (short) 12, new MetadataRequestData());
+            return response.brokers().stream().map(broker -> broker.id()).toList();
+        }
     }
 
     private void assertStable(TopicInfo topic, PartitionInfo partition, Map<Integer, GetNodeStatusResponse> statuses) {

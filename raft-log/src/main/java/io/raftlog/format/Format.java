@@ -11,7 +11,7 @@ import java.util.Locale;
  */
 public enum Format {
     /** A command in the Raft log of the metadata group, see {@code metadata.proto}. */
-    METADATA_COMMAND(3, 4),
+    METADATA_COMMAND(2, 4),
     /** A snapshot of the metadata, as a file and for another node. */
     METADATA_SNAPSHOT(4, 5),
     /** A command in the Raft log of a partition. */
