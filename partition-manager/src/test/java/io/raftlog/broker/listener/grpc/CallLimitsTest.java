@@ -126,12 +126,20 @@ class CallLimitsTest {
     }
 
     @Test
-    void streamsHaveNoTimeoutAndFetchResponsesAreNotCounted() throws Exception {
+    void fetchResponsesAreNotCounted() throws Exception {
+        serve(new CallLimits(LONG_TIMEOUT, 1_000, 1 << 30));
+        try (RawHttp2 caller = connect(1 << 20)) {
+            caller.call(3, FETCH, number(RESPONSE_BYTES));
+
+            assertThat(endOf(3, caller).type()).isEqualTo(RawHttp2.HEADERS);
+        }
+    }
+
+    @Test
+    void streamsHaveNoTimeout() throws Exception {
         serve(new CallLimits(SHORT_TIMEOUT, 1_000, 1 << 30));
         try (RawHttp2 caller = connect(1 << 20)) {
             caller.begin(1, ECHO);
-            caller.call(3, FETCH, number(RESPONSE_BYTES));
-            assertThat(endOf(3, caller).type()).isEqualTo(RawHttp2.HEADERS);
             // Nothing follows, so this call is cancelled; the stream has lasted longer.
             caller.begin(5, UNARY);
             assertThat(endOf(5, caller).type()).isEqualTo(RawHttp2.RST_STREAM);

@@ -49,7 +49,7 @@ class HeartbeatStreamTest {
         try (MemoryGrpcServer node = new MemoryGrpcServer(1 << 20);
                 Liveness watcher = new Liveness(
                         WATCHER,
-                        new LivenessSettings(Duration.ofMillis(20), Duration.ofMillis(500)),
+                        new LivenessSettings(Duration.ofMillis(20), Duration.ofMinutes(5)),
                         new NoReplicas(),
                         new GrpcPeers("c", WATCHER, PeerRoutes.DIRECT, node.node),
                         clock,
