@@ -88,6 +88,14 @@ class KafkaClientsTest {
                 .start(NODES);
         nodes.awaitStable();
         kafka = new KafkaAccess(nodes);
+        // A node lists another one as a broker only after its first heartbeat.
+        for (int node = 1; node <= NODES; node++) {
+            try (Admin admin = kafka.admin(node)) {
+                TestCluster.eventually()
+                        .untilAsserted(() ->
+                                assertThat(get(admin.describeCluster().nodes())).hasSize(NODES));
+            }
+        }
     }
 
     @AfterAll

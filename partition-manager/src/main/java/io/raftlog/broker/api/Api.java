@@ -56,7 +56,7 @@ public final class Api {
         }
     }
 
-    /** Admits a side effect of a request, such as creating a missing topic. Returns why it is refused. */
+    /** Admits a part of a request that needs a ready node, such as creating a missing topic. Empty if it may run. */
     public Optional<Refusal> admit(Caller caller, Permission permission) {
         return admit(caller, List.of(permission), true);
     }

@@ -73,9 +73,16 @@ public final class LeaderHandler {
         return liveness.kafkaAddress(node);
     }
 
-    /** Waits until a node leads a partition. Returns false after the timeout. */
-    public CompletableFuture<Boolean> awaitLeader(PartitionId id, int node, Duration timeout) {
-        return leaders.await(() -> CompletableFuture.completedFuture(leaderId(id) == node), timeout);
+    /** Waits until each partition has been led by its given node. Returns the partitions that timed out. */
+    public CompletableFuture<Set<PartitionId>> awaitLeaders(Map<PartitionId, Integer> nodes, Duration timeout) {
+        Map<PartitionId, Integer> pending = new ConcurrentHashMap<>(nodes);
+        return leaders.await(
+                        () -> {
+                            pending.entrySet().removeIf(entry -> leaderId(entry.getKey()) == entry.getValue());
+                            return CompletableFuture.completedFuture(pending.isEmpty());
+                        },
+                        timeout)
+                .thenApply(inTime -> pending.keySet());
     }
 
     /** 0 if there is no leader. */

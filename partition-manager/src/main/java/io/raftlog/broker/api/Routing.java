@@ -123,7 +123,13 @@ public final class Routing {
                 "");
     }
 
+    /** Empty while the local replica has no leader: heartbeats may still name one that has just died. */
     private Optional<LeaderRedirect> redirect(PartitionId id) {
+        if (find(id).flatMap(LocalPartition::status)
+                .filter(status -> status.leaderId() != 0)
+                .isEmpty()) {
+            return Optional.empty();
+        }
         return leaders.find(id)
                 .filter(leader -> leader.nodeId() != nodeId)
                 .flatMap(leader -> image().node(leader.nodeId())

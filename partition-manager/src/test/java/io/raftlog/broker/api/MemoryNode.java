@@ -85,6 +85,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     public final ByteBudget fetchMemory = new ByteBudget(FETCH_MEMORY);
     public final MetadataAccess metadata = new MetadataAccess(this, images, Duration.ofSeconds(5), this, Runnable::run);
     private long nanos;
+    public final ReportedLeaders reported = new ReportedLeaders();
     public final PartitionLeaders leaders = leaders(Runnable::run);
     public final Routing routing = new Routing(NODE, this, metadata, leaders);
     public final ProducerIds producerIds = new ProducerIds(NODE, metadata);
@@ -139,8 +140,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     }
 
     PartitionLeaders leaders(Executor executor) {
-        return new PartitionLeaders(
-                NODE, this, new ReportedLeaders(), suspected::contains, this, executor, () -> nanos);
+        return new PartitionLeaders(NODE, this, reported, suspected::contains, this, executor, () -> nanos);
     }
 
     /** All handlers. The group coordinator belongs to a node that does not lead the metadata group. */

@@ -3,6 +3,7 @@ package io.raftlog.broker.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.cluster.liveness.ReportedLeaders;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.RegisteredTopic;
@@ -338,6 +339,17 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(0)).loseLeadershipTo(3);
         assertThat(MemoryNode.failure(result).leader())
                 .hasValueSatisfying(leader -> assertThat(leader.nodeId()).isEqualTo(3));
+    }
+
+    @Test
+    void aStaleHeartbeatOfTheFormerLeaderDoesNotEndTheWait() {
+        node.reported.update(3, new ReportedLeaders.Report(true, Map.of(orders.partitionId(0), 7)));
+        node.host(orders.partitionId(0)).loseLeadershipTo(0);
+
+        assertThat(withLeaderWait
+                        .append(orders.partitionId(0), List.of(sequenced(10)))
+                        .get(0))
+                .isNotDone();
     }
 
     @Test

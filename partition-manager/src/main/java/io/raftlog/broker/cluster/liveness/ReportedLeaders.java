@@ -31,7 +31,7 @@ public final class ReportedLeaders {
         return Optional.ofNullable(leaders.get(partition));
     }
 
-    void update(int nodeId, Report report) {
+    public void update(int nodeId, Report report) {
         if (report.all()) {
             leaders.values().removeIf(leader -> leader.nodeId() == nodeId);
         }

@@ -1,5 +1,6 @@
 package io.raftlog.broker.listener.grpc;
 
+import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.grpc.Grpc;
@@ -26,10 +27,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +44,9 @@ import org.slf4j.LoggerFactory;
 final class GrpcEndpoints {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcEndpoints.class);
     private static final String ERROR_FIELD = "error";
+
+    /** For each message type, its own error field and then its lists whose entries have one. */
+    private static final Map<Descriptor, List<FieldDescriptor>> ERROR_FIELDS = new ConcurrentHashMap<>();
 
     /** An endpoint of the gRPC protocol. */
     record Method<Q, R>(
@@ -162,15 +168,12 @@ final class GrpcEndpoints {
     }
 
     private static int firstError(Message message) {
-        FieldDescriptor own = message.getDescriptorForType().findFieldByName(ERROR_FIELD);
-        if (own != null && message.hasField(own)) {
-            return ((Error) message.getField(own)).getCode();
-        }
-        for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
-            boolean hasErrors = field.isRepeated()
-                    && field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
-                    && field.getMessageType().findFieldByName(ERROR_FIELD) != null;
-            for (int i = 0; hasErrors && i < message.getRepeatedFieldCount(field); i++) {
+        for (FieldDescriptor field :
+                ERROR_FIELDS.computeIfAbsent(message.getDescriptorForType(), GrpcEndpoints::errorFields)) {
+            if (!field.isRepeated() && message.hasField(field)) {
+                return ((Error) message.getField(field)).getCode();
+            }
+            for (int i = 0; field.isRepeated() && i < message.getRepeatedFieldCount(field); i++) {
                 int code = firstError((Message) message.getRepeatedField(field, i));
                 if (code != 0) {
                     return code;
@@ -178,5 +181,15 @@ final class GrpcEndpoints {
             }
         }
         return 0;
+    }
+
+    private static List<FieldDescriptor> errorFields(Descriptor type) {
+        return Stream.concat(
+                        Stream.ofNullable(type.findFieldByName(ERROR_FIELD)),
+                        type.getFields().stream()
+                                .filter(field -> field.isRepeated()
+                                        && field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
+                                        && field.getMessageType().findFieldByName(ERROR_FIELD) != null))
+                .toList();
     }
 }

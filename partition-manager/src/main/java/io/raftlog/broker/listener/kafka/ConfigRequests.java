@@ -1,7 +1,11 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.api.Api;
+import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.api.Permission;
 import io.raftlog.broker.listener.kafka.ConfigChange.Operation;
 import io.raftlog.broker.listener.kafka.ConfigResources.Setting;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -41,9 +45,12 @@ import org.apache.kafka.common.requests.ListConfigResourcesRequest;
 final class ConfigRequests {
     private final Map<ConfigResource.Type, ConfigResources> types = new EnumMap<>(ConfigResource.Type.class);
 
+    private final Api api;
+
     private record Resource(byte type, String name) {}
 
     ConfigRequests(KafkaBackend backend) {
+        this.api = backend.api();
         types.put(ConfigResource.Type.TOPIC, new TopicSettings(backend));
         types.put(ConfigResource.Type.BROKER, new BrokerSettings(backend));
         types.put(ConfigResource.Type.BROKER_LOGGER, new LoggerSettings(backend));
@@ -55,8 +62,10 @@ final class ConfigRequests {
         apis.<DescribeConfigsRequest>serve(ApiKeys.DESCRIBE_CONFIGS, (context, request) -> describe(request.data()));
         apis.<ListConfigResourcesRequest>serve(ApiKeys.LIST_CONFIG_RESOURCES, (context, request) -> list(request));
         apis.<IncrementalAlterConfigsRequest>serve(
-                ApiKeys.INCREMENTAL_ALTER_CONFIGS, (context, request) -> alter(request.data()));
-        apis.<AlterConfigsRequest>serve(ApiKeys.ALTER_CONFIGS, (context, request) -> replace(request.data()));
+                ApiKeys.INCREMENTAL_ALTER_CONFIGS,
+                (context, request) -> alter(KafkaRequest.caller(context), request.data()));
+        apis.<AlterConfigsRequest>serve(
+                ApiKeys.ALTER_CONFIGS, (context, request) -> replace(KafkaRequest.caller(context), request.data()));
     }
 
     private ConfigResources ofType(byte type) {
@@ -159,11 +168,13 @@ final class ConfigRequests {
         return entry;
     }
 
-    private CompletableFuture<IncrementalAlterConfigsResponseData> alter(IncrementalAlterConfigsRequestData request) {
+    private CompletableFuture<IncrementalAlterConfigsResponseData> alter(
+            Caller caller, IncrementalAlterConfigsRequestData request) {
         Set<Resource> duplicates =
                 Duplicates.of(request.resources(), entry -> new Resource(entry.resourceType(), entry.resourceName()));
         return Futures.all(request.resources().stream()
                         .map(entry -> alter(
+                                        caller,
                                         new Resource(entry.resourceType(), entry.resourceName()),
                                         duplicates,
                                         () -> change(entry),
@@ -186,11 +197,12 @@ final class ConfigRequests {
                 false);
     }
 
-    private CompletableFuture<AlterConfigsResponseData> replace(AlterConfigsRequestData request) {
+    private CompletableFuture<AlterConfigsResponseData> replace(Caller caller, AlterConfigsRequestData request) {
         Set<Resource> duplicates =
                 Duplicates.of(request.resources(), entry -> new Resource(entry.resourceType(), entry.resourceName()));
         return Futures.all(request.resources().stream()
                         .map(entry -> alter(
+                                        caller,
                                         new Resource(entry.resourceType(), entry.resourceName()),
                                         duplicates,
                                         () -> change(entry),
@@ -213,15 +225,26 @@ final class ConfigRequests {
     }
 
     private CompletableFuture<ApiError> alter(
-            Resource resource, Set<Resource> duplicates, Supplier<ConfigChange> change, boolean validateOnly) {
+            Caller caller,
+            Resource resource,
+            Set<Resource> duplicates,
+            Supplier<ConfigChange> change,
+            boolean validateOnly) {
         if (duplicates.contains(resource)) {
             return CompletableFuture.completedFuture(
                     new ApiError(Errors.INVALID_REQUEST, "the request names this resource more than once"));
         }
         return ApiResults.attempt(
-                () -> ofType(resource.type())
-                        .alter(resource.name(), change.get(), validateOnly)
-                        .thenApply(done -> ApiError.NONE),
+                () -> {
+                    // Only topics need a ready node. The log levels of a node that cannot start must be changeable.
+                    if (resource.type() == ConfigResource.Type.TOPIC.id()) {
+                        RequestException.throwIfPresent(
+                                api.admit(caller, Permission.Operation.ALTER_CONFIGS.topic(resource.name())));
+                    }
+                    return ofType(resource.type())
+                            .alter(resource.name(), change.get(), validateOnly)
+                            .thenApply(done -> ApiError.NONE);
+                },
                 error -> error);
     }
 }

@@ -1,10 +1,13 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -29,6 +32,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class ElectionRequests {
 
+    /** A wait outlives its connection, so it must be bounded. */
+    private static final Duration MAX_WAIT = Duration.ofMinutes(5);
+
+    /** A partition whose result depends on a leadership transfer. */
+    private record Transfer(PartitionId id, int preferred, PartitionResult result) {}
+
     private final KafkaBackend backend;
 
     ElectionRequests(KafkaBackend backend) {
@@ -49,7 +58,7 @@ final class ElectionRequests {
                     .data());
         }
         boolean unclean = request.electionType() == ElectionType.UNCLEAN.value;
-        Duration timeout = Duration.ofMillis(Math.max(0, request.timeoutMs()));
+        Duration timeout = Duration.ofMillis(Math.min(Math.max(0, request.timeoutMs()), MAX_WAIT.toMillis()));
         MetadataImage image = backend.metadata().image();
         boolean all = request.topicPartitions() == null;
         Stream<TopicPartitions> topics = all
@@ -61,25 +70,36 @@ final class ElectionRequests {
                                                 .boxed()
                                                 .toList()))
                 : request.topicPartitions().stream();
-        return Futures.all(
-                        topics.map(topic -> elect(topic, all, unclean, timeout)).toList())
-                .thenApply(results -> new ElectLeadersResponseData().setReplicaElectionResults(results));
+        List<Transfer> transfers = new ArrayList<>();
+        var response = new ElectLeadersResponseData()
+                .setReplicaElectionResults(topics.map(topic -> elect(topic, all, unclean, transfers))
+                        .toList());
+        Map<PartitionId, Integer> preferred = new HashMap<>();
+        transfers.forEach(transfer -> preferred.put(transfer.id(), transfer.preferred()));
+        return backend.leaders().awaitLeaders(preferred, timeout).thenApply(timedOut -> {
+            for (Transfer transfer : transfers) {
+                if (timedOut.contains(transfer.id())) {
+                    transfer.result()
+                            .setErrorCode(Errors.REQUEST_TIMED_OUT.code())
+                            .setErrorMessage("node " + transfer.preferred()
+                                    + " does not lead yet; it will once it has caught up");
+                }
+            }
+            return response;
+        });
     }
 
     /** @param all whether the request is for all partitions; then those that need no election are omitted */
-    private CompletableFuture<ReplicaElectionResult> elect(
-            TopicPartitions topic, boolean all, boolean unclean, Duration timeout) {
-        return Futures.all(topic.partitions().stream()
-                        .map(partition -> elect(topic.topic(), partition, unclean, timeout))
-                        .toList())
-                .thenApply(results -> new ReplicaElectionResult()
-                        .setTopic(topic.topic())
-                        .setPartitionResult(results.stream()
-                                .filter(result -> !all || result.errorCode() != Errors.ELECTION_NOT_NEEDED.code())
-                                .toList()));
+    private ReplicaElectionResult elect(TopicPartitions topic, boolean all, boolean unclean, List<Transfer> transfers) {
+        return new ReplicaElectionResult()
+                .setTopic(topic.topic())
+                .setPartitionResult(topic.partitions().stream()
+                        .map(partition -> elect(topic.topic(), partition, unclean, transfers))
+                        .filter(result -> !all || result.errorCode() != Errors.ELECTION_NOT_NEEDED.code())
+                        .toList());
     }
 
-    private CompletableFuture<PartitionResult> elect(String name, int partition, boolean unclean, Duration timeout) {
+    private PartitionResult elect(String name, int partition, boolean unclean, List<Transfer> transfers) {
         Optional<RegisteredTopic> topic = backend.metadata()
                 .image()
                 .topic(name)
@@ -104,20 +124,15 @@ final class ElectionRequests {
                     Errors.PREFERRED_LEADER_NOT_AVAILABLE,
                     "node " + preferred + " is unreachable: start it");
         }
-        return backend.leaders()
-                .awaitLeader(id, preferred, timeout)
-                .thenCompose(leads -> leads
-                        ? result(partition, Errors.NONE, null)
-                        : result(
-                                partition,
-                                Errors.REQUEST_TIMED_OUT,
-                                "node " + preferred + " does not lead yet; it will once it has caught up"));
+        PartitionResult result = result(partition, Errors.NONE, null);
+        transfers.add(new Transfer(id, preferred, result));
+        return result;
     }
 
-    private static CompletableFuture<PartitionResult> result(int partition, Errors error, @Nullable String message) {
-        return CompletableFuture.completedFuture(new PartitionResult()
+    private static PartitionResult result(int partition, Errors error, @Nullable String message) {
+        return new PartitionResult()
                 .setPartitionId(partition)
                 .setErrorCode(error.code())
-                .setErrorMessage(message));
+                .setErrorMessage(message);
     }
 }

@@ -140,14 +140,12 @@ final class KafkaPermissions {
                         entry -> config(DESCRIBE_CONFIGS, entry.resourceType(), entry.resourceName())));
         add(
                 ApiKeys.ALTER_CONFIGS,
-                Errors.NOT_CONTROLLER,
                 (AlterConfigsRequestData request) -> each(
                         request.resources(),
                         ALTER_CONFIGS.cluster(),
                         entry -> config(ALTER_CONFIGS, entry.resourceType(), entry.resourceName())));
         add(
                 ApiKeys.INCREMENTAL_ALTER_CONFIGS,
-                Errors.NOT_CONTROLLER,
                 (IncrementalAlterConfigsRequestData request) -> each(
                         request.resources(),
                         ALTER_CONFIGS.cluster(),

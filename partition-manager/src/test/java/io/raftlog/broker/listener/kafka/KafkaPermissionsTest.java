@@ -73,7 +73,7 @@ class KafkaPermissionsTest {
             CreateAcls: ALTER Cluster
             DeleteAcls: ALTER Cluster
             DescribeConfigs: DESCRIBE_CONFIGS Cluster
-            AlterConfigs: ALTER_CONFIGS Cluster; NOT_CONTROLLER
+            AlterConfigs: ALTER_CONFIGS Cluster
             AlterReplicaLogDirs: ALTER Cluster
             DescribeLogDirs: DESCRIBE Cluster
             SaslAuthenticate: nothing
@@ -84,7 +84,7 @@ class KafkaPermissionsTest {
             DescribeDelegationToken: nothing
             DeleteGroups: DELETE Group(groupsNames)
             ElectLeaders: ALTER Cluster
-            IncrementalAlterConfigs: ALTER_CONFIGS Cluster; NOT_CONTROLLER
+            IncrementalAlterConfigs: ALTER_CONFIGS Cluster
             AlterPartitionReassignments: ALTER Cluster; NOT_CONTROLLER
             ListPartitionReassignments: DESCRIBE Cluster
             OffsetDelete: DELETE Group(groupId), READ Topic(name)

@@ -10,9 +10,12 @@ import io.raftlog.broker.cluster.liveness.PreVoteRequest;
 import io.raftlog.broker.cluster.liveness.PreVoteResponse;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.model.PartitionId;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -88,6 +91,21 @@ class LeaderWaitTest {
                                 .isDone())
                         .isEqualTo(leader == preferred);
             }
+        }
+    }
+
+    @Test
+    void anElectionWaitReturnsThePartitionsThatTimedOut() throws NodeStartException {
+        PartitionId stuck = node.topic("stuck", 1).partitionId(0);
+        try (Liveness liveness = MemoryBackend.livenessWithoutPeers()) {
+            var timedOut = MemoryBackend.of(node, liveness)
+                    .leaders()
+                    .awaitLeaders(Map.of(partition.id(), OTHER, stuck, OTHER), TIMEOUT);
+            partition.leaderId = OTHER;
+            node.runTimers();
+            node.runTimers();
+
+            assertThat(timedOut).isCompletedWithValue(Set.of(stuck));
         }
     }
 
