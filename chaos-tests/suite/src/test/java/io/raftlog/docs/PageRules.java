@@ -5,24 +5,56 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
 import java.util.Set;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The files, tests and versions that the docs refer to exist. */
+/** Links, class names and paths in the documentation stay valid when files, headings and classes are renamed. */
 class PageRules {
-    private static final Pattern LINK = Pattern.compile("]\\(([^)#:]+)(?:#[^)]*)?\\)");
-    private static final Pattern TEST_CLASS = Pattern.compile("`(\\w+(?:Test|Properties|Rules|Bench))\\b");
+    /** A relative link: the file, which is empty for the same page, and the optional anchor. */
+    private static final Pattern LINK = Pattern.compile("]\\(([^)#:]*)(?:#([^)]*))?\\)");
+
+    private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
+    private static final Pattern CLASS_IN_PAGE = Pattern.compile("`((?:[A-Z][a-z]+)+)[`.#(]");
+    private static final Pattern DECLARATION =
+            Pattern.compile("\\b(?:class|record|interface|enum|message|rpc) ([A-Z]\\w+)");
+    private static final Pattern PAGE_IN_CODE = Pattern.compile("\\bdocs/[\\w/-]+\\.md");
+
+    /** The generated pages, and the page on Kafka, which names Kafka's classes and requests. */
+    private static final Set<String> PAGES_WITHOUT_CLASSES =
+            Set.of("cli.md", "configuration.md", "errors.md", "kafka.md");
+
+    /** Names of the JDK, Kafka, Ratis and systemd, and the suffixes of test classes. */
+    private static final Set<String> EXTERNAL_NAMES = Set.of(
+            "FileChannel",
+            "Flow",
+            "LogAppendTime",
+            "ProducerPerformance",
+            "StateMachine",
+            "StartLimitBurst",
+            "Test",
+            "Properties",
+            "Rules");
 
     @Test
-    void everyLinkLeadsToAFile() throws IOException {
+    void everyLinkLeadsToAFileAndAHeading() throws IOException {
+        List<String> broken = new ArrayList<>();
         for (Path page : Repository.files("/", ".md")) {
-            assertThat(LINK.matcher(Files.readString(page)).results())
-                    .as(page.toString())
-                    .allSatisfy(link ->
-                            assertThat(page.resolveSibling(link.group(1))).exists());
+            for (MatchResult link : matches(LINK, page)) {
+                Path target = link.group(1).isEmpty() ? page : page.resolveSibling(link.group(1));
+                String anchor = link.group(2);
+                if (!Files.exists(target) || (anchor != null && !anchors(target).contains(anchor))) {
+                    broken.add(page + ": " + link.group());
+                }
+            }
         }
+
+        assertThat(broken).isEmpty();
     }
 
     @Test
@@ -42,15 +74,51 @@ class PageRules {
     }
 
     @Test
-    void everyTestThatAPageNamesExists() throws IOException {
-        Set<String> classes = Repository.files("/src/", ".java").stream()
-                .map(file -> file.getFileName().toString().replace(".java", ""))
-                .collect(Collectors.toSet());
-
-        for (Path page : Repository.files("/", ".md")) {
-            assertThat(TEST_CLASS.matcher(Files.readString(page)).results())
-                    .as(page.toString())
-                    .allSatisfy(test -> assertThat(classes).contains(test.group(1)));
+    void everyClassThatAPageNamesExists() throws IOException {
+        Set<String> known = new HashSet<>(EXTERNAL_NAMES);
+        for (Path source : sources()) {
+            matches(DECLARATION, source).forEach(declaration -> known.add(declaration.group(1)));
         }
+
+        List<String> unknown = new ArrayList<>();
+        for (Path page : Repository.files("/", ".md")) {
+            if (!PAGES_WITHOUT_CLASSES.contains(page.getFileName().toString())) {
+                matches(CLASS_IN_PAGE, page).stream()
+                        .map(name -> name.group(1))
+                        .filter(name -> !known.contains(name))
+                        .forEach(name -> unknown.add(page + ": " + name));
+            }
+        }
+
+        assertThat(unknown).isEmpty();
+    }
+
+    @Test
+    void everyPageThatTheCodeNamesExists() throws IOException {
+        for (Path source : sources()) {
+            for (MatchResult page : matches(PAGE_IN_CODE, source)) {
+                assertThat(Repository.ROOT.resolve(page.group()))
+                        .as(source.toString())
+                        .exists();
+            }
+        }
+    }
+
+    /** The anchors that GitHub derives from a page's headings. */
+    private static List<String> anchors(Path page) throws IOException {
+        return matches(HEADING, page).stream()
+                .map(heading -> heading.group(1).toLowerCase(Locale.ROOT))
+                .map(heading -> heading.replaceAll("[^\\w -]", "").replace(' ', '-'))
+                .toList();
+    }
+
+    private static List<Path> sources() throws IOException {
+        List<Path> sources = new ArrayList<>(Repository.files("/src/", ".java"));
+        sources.addAll(Repository.files("/src/", ".proto"));
+        return sources;
+    }
+
+    private static List<MatchResult> matches(Pattern pattern, Path file) throws IOException {
+        return pattern.matcher(Files.readString(file)).results().toList();
     }
 }
