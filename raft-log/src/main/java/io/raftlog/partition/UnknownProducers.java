@@ -7,7 +7,8 @@ import java.util.Map;
  * Producers of which a leader has no state, and whose batches it has refused because they do not begin at sequence 0.
  * Either the partition has forgotten such a producer, or the batch has overtaken an earlier one. The batch does not show
  * which, but its retry does: a Kafka client sends its oldest unacknowledged batch again before any later one. So a producer
- * may resume with the earliest batch that was refused (decision 062).
+ * may resume with the earliest batch that was refused.
+ * See {@code docs/design/kafka-listener.md}.
  *
  * <p>Confined to its {@link PartitionLeader}.
  */

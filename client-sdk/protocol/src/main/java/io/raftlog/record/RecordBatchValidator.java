@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks every record of a batch before a leader appends it, and repairs what Kafka repairs: the largest timestamp in
- * the header, offset deltas, and the codec. Which check comes first, and its error, are Kafka's too (decision 054).
+ * the header, offset deltas, and the codec. Which check comes first, and its error, are Kafka's too.
+ * See {@code docs/design/write-path.md}.
  *
  * <p>Accepts any bytes, never changes them, and never throws. Thread-safe.
  */

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.Random;
 
 /**
- * Prints the table of decision 054: milliseconds of this thread's CPU time for each MB of uncompressed records.
+ * Prints the cost of batch validation, in milliseconds of this thread's CPU time per MB of uncompressed records.
  *
  * <pre>
  *   java -cp ... io.raftlog.record.ValidationBench

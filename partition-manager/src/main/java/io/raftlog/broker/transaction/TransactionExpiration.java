@@ -20,8 +20,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds the transactions that have timed out, and the transactional ids to forget (decision 063). The leader of the metadata
- * group proposes the result, so that no replica searches while it applies entries.
+ * Finds the transactions that have timed out, and the transactional ids to forget. The leader of the metadata group
+ * proposes the result, so that no replica searches while it applies entries. See {@code docs/design/transactions.md}.
  *
  * <p>Confined to one thread.
  */

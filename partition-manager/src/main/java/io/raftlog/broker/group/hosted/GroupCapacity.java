@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps groups and offsets within their limits. At a limit it evicts the groups that have been idle longest, but only those
- * that Kafka would have deleted already: without members, and unused for the retention of offsets (decision 061).
+ * that Kafka would have deleted already: without members, and unused for the retention of offsets.
+ * See {@code docs/design/groups.md}.
  *
  * <p>An operation is admitted as soon as enough groups can be evicted. The eviction is the next operation, so that its
  * size does not count against the batch of the admitted one.

@@ -86,7 +86,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Groups for Kafka clients, with Kafka's own messages. It takes the place of the library's {@code
- * GroupCoordinatorService}, and makes that service's checks before a request reaches the shard (decision 015).
+ * GroupCoordinatorService}, and makes that service's checks before a request reaches the shard.
+ * See {@code docs/design/groups.md}.
  *
  * <p>Kafka clients and raftlog clients can be members of the same group. Kafka's rules apply to Kafka clients: they may
  * commit a lower offset, or one beyond the end. Errors are in the response; no future fails.

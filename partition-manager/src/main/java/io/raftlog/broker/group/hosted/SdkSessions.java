@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Gives the SDK's members their own session timeout. The library has one for a whole group, and is configured with that
- * of Kafka's members, which is several times longer (decision 060).
+ * of Kafka's members, which is several times longer.
+ * See {@code docs/design/groups.md}.
  *
  * <p>The record of an SDK member has a tagged field (KIP-482), so that the next coordinator knows the member before its
  * first heartbeat. That heartbeat never comes if the member died together with the former coordinator.

@@ -19,7 +19,8 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.coordinator.group.GroupConfig;
 
 /**
- * The settings of groups (decision 060). Their names, defaults and bounds are those of the hosted coordinator.
+ * The settings of groups. Their names, defaults and bounds are those of the hosted coordinator.
+ * See {@code docs/design/groups.md}.
  *
  * <p>Thread-safe.
  */
