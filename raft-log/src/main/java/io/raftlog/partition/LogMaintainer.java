@@ -159,7 +159,7 @@ public final class LogMaintainer {
         requestedUpTo = machine.highWatermark().offset();
         log().roll();
         if (machine.leaderTerm() != 0) {
-            // Proposed forevery request, because in an idle topic this entry also carries the commit index to the
+            // Proposed for every request, because in an idle topic this entry also carries the commit index to the
             // followers.
             rollRaftLog(requestedUpTo);
         }

@@ -40,7 +40,7 @@ final class PartitionLeader {
      */
     record Limits(int maxEntryBytes, int maxEntries, int maxProducers) {}
 
-    /** @param bytes the buffer as received, because a read-only view would be copied forevery follower */
+    /** @param bytes the buffer as received, because a read-only view would be copied for every follower */
     private record PendingBatch(
             long baseOffset,
             BatchMeta meta,

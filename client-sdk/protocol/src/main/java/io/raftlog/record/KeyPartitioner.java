@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Maps keys to partitions with murmur2, like Kafka's clients, so that a key has the same partition forevery client.
+ * Maps keys to partitions with murmur2, like Kafka's clients, so that a key has the same partition for every client.
  * Hashes the serialized key.
  */
 public final class KeyPartitioner {

@@ -19,7 +19,7 @@ import org.apache.ratis.util.TimeDuration;
 /**
  * Counts what Ratis reports about itself, without latencies. Ratis finds this class as a service.
  *
- * <p>Defect: several latencies are sampled forevery entry, a tenth of a node's CPU under load.
+ * <p>Defect: several latencies are sampled for every entry, a tenth of a node's CPU under load.
  * Ratis 3.3.0 · Upstream: none found · Test: {@code CountingMetricsTest}
  *
  * <p>Thread-safe.

@@ -59,7 +59,7 @@ class QuietThreadsTest {
         }
     }
 
-    /** Ratis notifies its senders of each change of a commit index, several times forevery entry. */
+    /** Ratis notifies its senders of each change of a commit index, several times for every entry. */
     @Test
     void aSenderSleepsOnceForEachEntryThatItSends() throws Exception {
         List<RaftMember> members = startGroup(NEVER);

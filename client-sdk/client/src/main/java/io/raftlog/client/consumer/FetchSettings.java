@@ -8,7 +8,7 @@ import java.time.Duration;
  * <p>Immutable.
  *
  * @param partitionBytes how much of one partition is buffered before fetching it pauses
- * @param totalBytes the limit foreverything buffered or requested; only a single batch larger than its share exceeds
+ * @param totalBytes the limit for everything buffered or requested; only a single batch larger than its share exceeds
  *     it
  */
 public record FetchSettings(Duration maxWait, int minBytes, int partitionBytes, long totalBytes) {}

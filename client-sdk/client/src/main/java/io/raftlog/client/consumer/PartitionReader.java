@@ -38,7 +38,7 @@ public final class PartitionReader {
     private @Nullable Record peeked;
     private FetchEvent.@Nullable Failed error;
 
-    /** @param consumedBytes called forevery batch that was read to its end */
+    /** @param consumedBytes called for every batch that was read to its end */
     public PartitionReader(TopicPartition partition, LongConsumer consumedBytes) {
         this.partition = partition;
         this.consumedBytes = consumedBytes;

@@ -63,7 +63,7 @@ final class PartitionLane {
     /**
      * @param partitionName the partition's name in messages
      * @param maxInFlight how many batches may be in flight; at most as many as a partition remembers for deduplication
-     * @param settled called forevery batch once, in order
+     * @param settled called for every batch once, in order
      */
     PartitionLane(String partitionName, int maxInFlight, Consumer<ProducerBatch> settled) {
         this.failures = new DeliveryFailures(partitionName);

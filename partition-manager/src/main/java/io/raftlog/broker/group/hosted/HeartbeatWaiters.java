@@ -15,7 +15,10 @@ import java.util.concurrent.ConcurrentHashMap;
 final class HeartbeatWaiters {
     private final Map<MemberKey, CompletableFuture<Boolean>> waiting = new ConcurrentHashMap<>();
 
-    /** Completes with true when result is a change, with false if the member waits again or the coordinator ends. */
+    /**
+     * Completes with true when the member's assignment changes, and with false if the member polls again or the
+     * coordinator stops.
+     */
     CompletableFuture<Boolean> await(MemberKey member) {
         var changed = new CompletableFuture<Boolean>();
         CompletableFuture<Boolean> previous = waiting.put(member, changed);
