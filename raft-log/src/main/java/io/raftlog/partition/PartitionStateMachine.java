@@ -128,7 +128,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         return terms.leader();
     }
 
-    /** 0 if this replica does not lead. */
+    /** The term in which this replica leads; 0 if it does not lead. */
     long leaderTerm() {
         return terms.term();
     }
@@ -171,8 +171,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     /**
-     * Advancing the log start makes earlier entries obsolete. Only closed files are purged, so the command starts a new
-     * one.
+     * Advancing the log start makes earlier entries obsolete. Only closed files are purged, so that command starts a
+     * new Raft log file.
      */
     @Override
     public boolean beginsLogFile(ByteBuffer command) {
@@ -281,7 +281,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     /**
      * The present files, as a seed for another node.
      *
-     * @param atLeastIndex the Raft entry that it must include
+     * @param atLeastIndex the Raft entry that the seed must include
      */
     SeedOffer offerSeed(long atLeastIndex) throws IOException {
         OpenFiles current = files;
@@ -355,8 +355,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     /**
-     * A follower that lacks these entries would have to fetch nearly the whole log anyway, or a large part that is due
-     * for compaction.
+     * Whether the data before these commands is deleted or due for compaction. Its entries may then be purged even if a
+     * follower lacks them: seeding that follower costs little more than replicating them.
      */
     @Override
     public boolean isObsoleteBefore(Iterator<ByteBuffer> commands) {

@@ -66,9 +66,9 @@ final class SimulatedReplica implements RaftGroupHandle {
     private final SimulatedDisk disk = new SimulatedDisk();
     private final Thread owner = Thread.currentThread();
 
-    /** Including entries not written yet. */
+    /** The Raft log, including entries that are not written yet. */
     List<Entry> log = new ArrayList<>();
-    /** What is left after a restart. */
+    /** The entries that survive a restart. */
     final List<Entry> durable = new ArrayList<>();
     /** Entries whose headers are being forced, at the same time as their data. */
     private List<Entry> beingForced = List.of();
@@ -77,9 +77,9 @@ final class SimulatedReplica implements RaftGroupHandle {
     private final Map<Entry, CompletableFuture<ByteBuffer>> proposals = new LinkedHashMap<>();
 
     long term;
-    /** Whether it believes that it leads in its term. */
+    /** Whether this replica believes that it is the leader of its term. */
     boolean leads;
-    /** Number of entries that it knows to be committed, and how many of them are applied. */
+    /** The number of entries that this replica knows to be committed. */
     int committed;
 
     private int applied;
@@ -215,7 +215,7 @@ final class SimulatedReplica implements RaftGroupHandle {
         }
     }
 
-    /** Entries from there on conflict with a new leader's. */
+    /** Removes the entries from {@code index} on, which conflict with a new leader's. */
     void truncate(int index) {
         assertThat(index).as("cut of node %d", id).isGreaterThanOrEqualTo(committed);
         log.subList(index, log.size()).clear();

@@ -38,7 +38,10 @@ class PromotedListenerTest {
     @TempDir
     private Path folder;
 
-    /** Logs the change of members with the replica's lock held, before the new member's timer is stopped. */
+    /**
+     * Ratis logs a configuration change to this logger while it holds the replica's lock, before it stops the new
+     * member's election timer.
+     */
     private final Logger members = (Logger) LoggerFactory.getLogger(RaftServer.Division.class);
 
     private final DelayingAppender appender = new DelayingAppender();
@@ -110,7 +113,7 @@ class PromotedListenerTest {
                 groupId -> (position, command) -> command);
     }
 
-    /** Makes the new member's change of configuration take longer than its timer sleeps. */
+    /** Delays the new member's configuration change until its election timer has fired. */
     private static final class DelayingAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
         private final AtomicInteger times = new AtomicInteger();
 

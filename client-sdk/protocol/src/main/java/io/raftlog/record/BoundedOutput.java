@@ -114,7 +114,7 @@ final class BoundedOutput extends OutputStream {
         }
     }
 
-    /** Four bytes, the highest first. */
+    /** Writes a 32-bit integer. */
     void writeBigEndian(int value) {
         writeLittleEndian(Integer.reverseBytes(value));
     }

@@ -27,8 +27,8 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Handles the requests about transactions: first those of the SDK, then those of Kafka's producers (KIP-98, KIP-890).
- * Kafka's producers are served where they find the coordinator, which is the node that coordinates groups.
+ * Handles the transaction requests of the SDK and of Kafka's producers (KIP-98, KIP-890). For Kafka's producers, the
+ * transaction coordinator is the node that coordinates groups.
  *
  * <p>Thread-safe.
  */
@@ -52,7 +52,10 @@ public final class TransactionHandler {
         this.clock = clock;
     }
 
-    /** Without partitions this only aborts the member's previous transaction; the new one cannot be committed. */
+    /**
+     * Begins a transaction. A request without partitions only aborts the member's previous transaction; the new one
+     * cannot be committed.
+     */
     public CompletableFuture<BeginTransactionResponse> begin(BeginTransactionRequest request) {
         String id = transactionalId(request);
         Set<PartitionId> partitions =

@@ -39,7 +39,7 @@ public final class MetadataAccess {
     private final Executor executor;
     private final CoalescedCalls catchUp;
 
-    /** @param timeout how long this node's copy may take to show a committed change */
+    /** @param timeout how long this node may take to apply a committed change */
     public MetadataAccess(
             MetadataGroup group, LatestMetadata images, Duration timeout, RequestTimer timer, Executor executor) {
         this.group = group;
@@ -54,7 +54,7 @@ public final class MetadataAccess {
                 BARRIER_INTERVAL);
     }
 
-    /** This node's copy, which may be behind. */
+    /** This node's metadata image, which may be stale. */
     public MetadataImage image() {
         return images.latest();
     }
@@ -81,7 +81,7 @@ public final class MetadataAccess {
                         executor);
     }
 
-    /** This node's copy if it has all these topics. Otherwise a fresh image, if the metadata group can be reached. */
+    /** This node's image if it has all these topics. Otherwise a fresh image, if the metadata group can be reached. */
     public CompletableFuture<MetadataImage> imageWith(Collection<String> topics) {
         MetadataImage image = image();
         return image.topics().keySet().containsAll(topics)
@@ -113,7 +113,7 @@ public final class MetadataAccess {
                                 find.apply(image).orElseThrow(() -> new RequestException(unknown.apply(image)))));
     }
 
-    /** Proposes a change, without waiting for this node's copy to show it. */
+    /** Proposes a change, without waiting until this node has applied it. */
     CompletableFuture<MetadataReply> propose(Command command) {
         return group.propose(command)
                 .handleAsync(
@@ -126,7 +126,7 @@ public final class MetadataAccess {
                         executor);
     }
 
-    /** Proposes a change. Completes with this node's copy once that shows the change. */
+    /** Proposes a change. Completes with this node's metadata image once the change is applied here. */
     public CompletableFuture<MetadataImage> change(Command command) {
         return propose(command)
                 .thenCompose(reply -> applied(reply)

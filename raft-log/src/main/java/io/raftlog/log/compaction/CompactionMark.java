@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  *   magic 4 "RLCM" | version 2 | first dirty offset 8 | earliest delete horizon 8 | CRC-32C of all before 4
  * </pre>
  *
- * It only saves work: without it the whole log is compacted again, with the same result.
+ * The file is only an optimization: without it the whole log is compacted again, with the same result.
  *
  * @param directory the log's directory
  */
@@ -30,7 +30,7 @@ record CompactionMark(Disk disk, Path directory) {
     private static final short VERSION = 1;
     private static final int BYTES = 4 + 2 + 8 + 8 + 4;
 
-    /** What was written last; {@link CompactionProgress#NONE} if the file is missing or damaged. */
+    /** The stored progress; {@link CompactionProgress#NONE} if the file is missing or damaged. */
     CompactionProgress read() throws IOException {
         if (!disk.list(directory).contains(NAME)) {
             return CompactionProgress.NONE;
@@ -51,7 +51,7 @@ record CompactionMark(Disk disk, Path directory) {
         return new CompactionProgress(bytes.getLong(6), bytes.getLong(14));
     }
 
-    /** Returns once it is durable. */
+    /** Replaces the file atomically, and returns once the new progress is durable. */
     void write(CompactionProgress progress) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(BYTES)
                 .putInt(MAGIC)

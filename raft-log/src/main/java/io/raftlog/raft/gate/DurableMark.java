@@ -117,14 +117,17 @@ public final class DurableMark implements AutoCloseable {
         return newest;
     }
 
-    /** An entry was applied, so it is committed. Only sets a field. Called by the group's apply thread. */
+    /** Raises the mark to an applied entry, in memory only. Called by the group's apply thread. */
     public void advance(EntryPosition applied) {
         if (applied.index() > latest.index()) {
             latest = applied;
         }
     }
 
-    /** Writes the latest value of {@link #advance}. It survives a crash of the process, but maybe not a power cut. */
+    /**
+     * Writes the latest value of {@link #advance}. The value survives a crash of the process, but maybe not a power
+     * cut.
+     */
     synchronized void write() throws IOException {
         EntryPosition current = latest;
         if (!closed && !current.equals(written)) {
@@ -150,8 +153,8 @@ public final class DurableMark implements AutoCloseable {
     }
 
     /**
-     * The directory was replaced by one whose checkpoint ends with this entry: continues there, durably. After a crash
-     * before that there is no mark, and the start gate relies on the checkpoint and the Raft log.
+     * Writes the mark durably to a directory that has replaced the old one, and whose checkpoint ends with the given
+     * entry. An earlier crash leaves no mark; the start gate then relies on the checkpoint and the Raft log.
      */
     public void directoryReplaced(EntryPosition checkpoint) throws IOException {
         synchronized (forceLock) {

@@ -354,8 +354,8 @@ public final class RaftHost implements AutoCloseable {
     @Override
     public void close() throws IOException {
         if (!lifecycle.beginClosingAll()) {
-            // It was closed before. A new host may have opened the directory meanwhile, and must not find a record of a
-            // clean shutdown.
+            // This host was closed before. A new host may have opened the directory meanwhile, and must not find a
+            // record of a clean shutdown.
             return;
         }
         watchdog.close();

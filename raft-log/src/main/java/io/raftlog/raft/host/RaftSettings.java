@@ -35,7 +35,7 @@ final class RaftSettings {
     }
 
     private static void durability(RaftProperties properties) {
-        // Both would acknowledge entries that are not on disk.
+        // Asynchronous and unsafe flushes would acknowledge entries that are not on disk.
         RaftServerConfigKeys.Log.setAsyncFlushEnabled(properties, false);
         RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, false);
         // Never accept a damaged log as a shorter one.
@@ -80,8 +80,8 @@ final class RaftSettings {
                 properties, millis(fewGroups ? Math.min(200, election) : election));
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
                 properties, millis(fewGroups ? Math.min(500, maxTimeout(election)) : maxTimeout(election)));
-        // How close a new member must be before it becomes a voter. The default is nearly as far as a leader may be
-        // ahead.
+        // The maximum lag, in entries, at which a new member becomes a voter. Ratis' default is too large to mean
+        // "caught up".
         RaftServerConfigKeys.setStagingCatchupGap(properties, STAGING_CATCHUP_GAP);
         RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, seconds(30));
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, seconds(3));
@@ -89,7 +89,7 @@ final class RaftSettings {
         RaftServerConfigKeys.Log.Appender.setWaitTimeMin(properties, millis(0));
         // Otherwise each append on a follower would wait for the fsync of the previous one.
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
-        // It would add a Raft entry, a round trip and an fsync to every commit.
+        // Logging the commit index would add a Raft entry, a round trip and an fsync to every commit.
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
     }
 

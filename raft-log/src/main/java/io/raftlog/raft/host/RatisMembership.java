@@ -45,7 +45,7 @@ final class RatisMembership {
         this.transfers = transfers;
     }
 
-    /** What this node knows; throws if the group is not open. */
+    /** The group's membership as this node knows it; throws if the group is not open. */
     RaftGroupMembership of(UUID groupId) throws IOException {
         RaftServer.Division division = server.getDivision(RaftGroupId.valueOf(groupId));
         RaftConfiguration known = division.getRaftConf();

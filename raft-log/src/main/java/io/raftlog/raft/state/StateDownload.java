@@ -19,7 +19,7 @@ final class StateDownload {
         CompletableFuture<ByteString> send(ByteString request);
     }
 
-    /** The download fails after this many starts. */
+    /** Limits the restarts of a download whose source keeps replacing its state. */
     private static final int MAX_ATTEMPTS = 5;
 
     private final UUID groupId;

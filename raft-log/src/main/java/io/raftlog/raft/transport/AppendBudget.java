@@ -6,9 +6,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.protocol.RaftPeerId;
 
 /**
- * Limits the bytes of appends in flight to each other node, over all groups, from before the entries are read until
- * they are acknowledged. They take memory here or on the other node, and a node that was down lacks entries of all
- * groups at once.
+ * Limits the bytes of in-flight appends per peer, across all groups. Bytes are reserved before the entries are read,
+ * and released when they are acknowledged. Without a limit, a returning node that catches up in all groups at once
+ * could exhaust the memory of both nodes.
  *
  * <p>Thread-safe.
  */
@@ -17,7 +17,7 @@ final class AppendBudget {
     private final long maxCatchUpBytes;
     private final Map<RaftPeerId, AtomicLong> inFlight = new ConcurrentHashMap<>();
 
-    /** @param maxCatchUpBytes lower limit for entries that are already committed */
+    /** @param maxCatchUpBytes the smaller limit that applies to entries that are already committed */
     AppendBudget(long maxBytes, long maxCatchUpBytes) {
         this.maxBytes = maxBytes;
         this.maxCatchUpBytes = maxCatchUpBytes;

@@ -57,7 +57,7 @@ class VoteRepairTest {
         }
     }
 
-    /** If it has voted before its first entry, its vote is all that it can lose. */
+    /** A replica may vote before its first entry, and must not forget that vote. */
     @Test
     void aReplicaWithoutEntriesIsNotOpenedWithoutItsVoteIfHalfOfTheBackupIsDamaged() throws IOException {
         Files.createDirectories(current());
@@ -138,7 +138,7 @@ class VoteRepairTest {
         assertThat(decide()).isEqualTo(new Open());
     }
 
-    /** Ratis may write a second vote in a term, but it was never sent. */
+    /** Ratis may write a second vote in a term, but that vote is never sent. */
     @Test
     void aVoteThatContradictsItsBackupInTheSameTermIsReplaced() throws IOException {
         new SyntheticRaftLog(group, 0, List.of(5));
@@ -151,7 +151,7 @@ class VoteRepairTest {
         }
     }
 
-    /** A vote that was sent cannot be contradicted in a new term. */
+    /** The replica may have sent another vote in its present term, so it continues in the next term. */
     @Test
     void withoutAValidBackupAReplicaDoesNotVoteInItsPresentTerm() throws IOException {
         new SyntheticRaftLog(group, 0, List.of(5));

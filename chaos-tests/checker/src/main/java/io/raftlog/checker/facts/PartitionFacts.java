@@ -79,7 +79,7 @@ public final class PartitionFacts {
         return order;
     }
 
-    /** Its final content; empty if there was no successful final scan. */
+    /** The partition's final content; empty if there was no successful final scan. */
     public Optional<Scan> scan() {
         return Optional.ofNullable(scan);
     }

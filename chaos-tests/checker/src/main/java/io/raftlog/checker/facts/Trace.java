@@ -43,17 +43,17 @@ public final class Trace {
         return value;
     }
 
-    /** Its send: a successful one if there is any, else one with an unknown outcome, else a failed one. */
+    /** The value's send: a successful one if there is any, else one with an unknown outcome, else a failed one. */
     public Optional<Operation> writer() {
         return Optional.ofNullable(writer);
     }
 
-    /** When its first send began; {@link Long#MAX_VALUE} if it was not sent. */
+    /** When the value's first send began; {@link Long#MAX_VALUE} if it was not sent. */
     public long firstInvoked() {
         return firstInvoked;
     }
 
-    /** Whether its send certainly happened. */
+    /** Whether the value's send certainly happened. */
     public boolean isAcknowledged() {
         return writer != null && writer.isOk();
     }
@@ -63,12 +63,12 @@ public final class Trace {
         return acknowledged ? OptionalLong.of(acknowledgedOffset) : OptionalLong.empty();
     }
 
-    /** The first event that read it. */
+    /** The first event that read the value. */
     public Optional<Event> firstReader() {
         return Optional.ofNullable(firstReader);
     }
 
-    /** Whether a successful operation has read it. */
+    /** Whether a successful operation has read the value. */
     public boolean isReadByOk() {
         return readByOk;
     }
@@ -82,32 +82,32 @@ public final class Trace {
         return contradictingOffset;
     }
 
-    /** Its lowest offset, acknowledged or read. */
+    /** The value's lowest offset, acknowledged or read. */
     public OptionalLong firstOffset() {
         return placed ? OptionalLong.of(offsets == null ? offset : offsets.first()) : OptionalLong.empty();
     }
 
-    /** Its highest offset. */
+    /** The value's highest offset. */
     public OptionalLong lastOffset() {
         return placed ? OptionalLong.of(offsets == null ? offset : offsets.last()) : OptionalLong.empty();
     }
 
-    /** The number of its different offsets. */
+    /** The number of distinct offsets at which the value was seen. */
     public int offsetCount() {
         return offsets != null ? offsets.size() : placed ? 1 : 0;
     }
 
-    /** Whether the final scan contains it. */
+    /** Whether the final scan contains the value. */
     public boolean isInFinal() {
         return inFinal;
     }
 
-    /** Its first offset in the partition's order, preferably from the final scan. */
+    /** The value's first offset in the final scan; {@link #firstOffset} if the scan lacks the value. */
     public OptionalLong firstOrdered() {
         return inFinal ? OptionalLong.of(firstInFinal) : firstOffset();
     }
 
-    /** Its last offset in the partition's order. */
+    /** The value's last offset in the final scan; {@link #lastOffset} if the scan lacks the value. */
     public OptionalLong lastOrdered() {
         return inFinal ? OptionalLong.of(lastInFinal) : lastOffset();
     }

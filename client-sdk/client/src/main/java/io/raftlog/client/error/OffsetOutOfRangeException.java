@@ -4,7 +4,7 @@ import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 
-/** There is nothing to read at a position: it is below the first offset kept, or beyond the end. */
+/** A consumer's position is below the partition's log start offset, or beyond its end offset. */
 public final class OffsetOutOfRangeException extends RefusedException {
     private static final long serialVersionUID = 1L;
 
@@ -36,7 +36,7 @@ public final class OffsetOutOfRangeException extends RefusedException {
         return position;
     }
 
-    /** The first offset that is kept. */
+    /** The partition's log start offset. */
     public long firstOffset() {
         return firstOffset;
     }

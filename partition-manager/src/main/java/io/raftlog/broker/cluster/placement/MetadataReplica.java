@@ -22,13 +22,13 @@ public final class MetadataReplica {
 
     /** What to do next. */
     enum State {
-        /** It is open. */
+        /** The replica is open. */
         OPEN,
         /** It is not known yet whether the cluster has been founded. */
         WAITING,
         /** The cluster exists: this node must be added to the group. */
         OUTSIDE,
-        /** It was open before and is lost or damaged: this must be reported before this node can be added again. */
+        /** The replica is lost or damaged. The node must report that before it can be added again. */
         LOST
     }
 
@@ -39,10 +39,10 @@ public final class MetadataReplica {
         /** Whether this node has a replica that can be opened. */
         boolean exists();
 
-        /** Whether it was open on this node before. If nothing of it is left, its votes are lost. */
+        /** Whether the replica was open on this node before. If nothing of it is left, its votes are lost. */
         boolean wasOpened();
 
-        /** Deletes what is left of it, even if it is quarantined. */
+        /** Deletes the replica's files, even if they are quarantined. */
         void discard() throws IOException;
 
         /** Creates the replica as one of the founding members. */

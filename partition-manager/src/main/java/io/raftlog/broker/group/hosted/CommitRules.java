@@ -24,7 +24,7 @@ record CommitRules(GroupIndex index, Supplier<MetadataImage> image) {
                 .or(() -> before.flatMap(committed -> rewinds(commit, offset, committed)));
     }
 
-    /** Offsets of a deleted topic would never be deleted from the group log. */
+    /** Refuses an offset of a deleted topic, because it would stay in the group log forever. */
     Optional<Refusal> deleted(Offset offset) {
         return image.get().deletedTopics().contains(offset.partition().topicId())
                 ? Optional.of(new Refusal(

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the coordinator's thread.
  */
 final class SdkSessions {
-    /** Its tag is far from those that the library uses. */
+    /** Marks the record of an SDK member. The tag is far from those that the library uses. */
     private static final RawTaggedField SDK_MEMBER = new RawTaggedField(GroupNote.TYPE, new byte[0]);
 
     private final TimelineHashSet<MemberKey> members;

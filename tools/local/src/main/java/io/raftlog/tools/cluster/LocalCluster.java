@@ -13,9 +13,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * A cluster of node processes on this machine, on the loopback interface unless a node is given another place. It is
- * identified by its directory, for this and other processes: the nodes continue to run when the process that started
- * them ends.
+ * A cluster of node processes on this machine, on the loopback interface unless a node has a {@link NodePlace}. The
+ * nodes outlive the process that started them, and any process can open the cluster by its directory.
  *
  * <p>Ports are chosen once and stored. Processes are stored with their start time, so that no other process is ever
  * signalled. Thread-safe; changes exclude each other, also between processes.
@@ -96,7 +95,7 @@ public final class LocalCluster implements AutoCloseable {
     /** How a node was stopped. */
     public enum StopOutcome {
         STOPPED,
-        /** It did not stop in time and got SIGKILL. */
+        /** The node did not stop in time and got SIGKILL. */
         KILLED,
         NOT_RUNNING
     }
@@ -223,7 +222,7 @@ public final class LocalCluster implements AutoCloseable {
         return directory.member(id).program().isEmpty();
     }
 
-    /** Reassigns the ports, from this one on, if no node is running and one of the ports is in use. */
+    /** Reassigns the ports, starting at {@code firstPort}, if no node is running and one of the ports is in use. */
     public void reassignPortsIfInUse(int firstPort) {
         try (ClusterDirectory.Lock lock = lock()) {
             if (!isRunning()
@@ -312,8 +311,8 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     /**
-     * Kills all nodes and makes all further changes through this object fail. A start in progress, here or in another
-     * process, fails, too, and is waited for. The data remains.
+     * Kills all nodes and makes all further changes through this object fail. A start in progress in any process fails
+     * too, and this method waits for it. The data remains.
      */
     public void end() {
         try (ClusterDirectory.Lock lock = lockForShutdown()) {

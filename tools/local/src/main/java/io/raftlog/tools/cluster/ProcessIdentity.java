@@ -35,7 +35,7 @@ public record ProcessIdentity(long pid, String startMark) {
         return of(pid).filter(this::equals).isPresent();
     }
 
-    /** Whether it was stopped by a signal, as by {@code raftlog local pause}. */
+    /** Whether the process was stopped by a signal, as by {@code raftlog local pause}. */
     public boolean isPaused() {
         try {
             String stat = Files.readString(PROC.resolve(pid + "/stat"));
