@@ -378,7 +378,7 @@
           <configuration>
             <archive>
               <manifest>
-                <!-- A node tells its version from the jar it runs from. -->
+                <!-- A node reads its version from the jar it runs from. -->
                 <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
               </manifest>
             </archive>

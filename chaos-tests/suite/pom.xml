@@ -22,7 +22,7 @@
       <type>pom</type>
     </dependency>
     <dependency>
-      <!-- For the rules of the architecture, which look at all there is. -->
+      <!-- For the architecture rules, which check all modules. -->
       <groupId>io.raftlog</groupId>
       <artifactId>raftlog-junit</artifactId>
       <scope>test</scope>

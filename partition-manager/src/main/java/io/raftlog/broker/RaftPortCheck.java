@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 
 /**
  * Connects to the Raft ports of all nodes, its own included, and warns of those that are unreachable although their node
- * runs. The causes are settings that fit this machine only, a changed address, and firewalls; without this check they would look like a node that is down.
+ * runs. The causes are settings that fit this machine only, a changed address, and firewalls; without this check the
+ * node would seem to be down.
  *
  * <p>Thread-safe; one thread checks.
  */

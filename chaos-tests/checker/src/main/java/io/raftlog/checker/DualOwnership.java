@@ -88,22 +88,22 @@ final class DualOwnership implements Detector {
     private static Stream<Finding> overlaps(Ownership ownership, List<Tenure> tenures) {
         tenures.sort(Comparator.comparingLong(Tenure::from));
         var findings = new ArrayList<Finding>();
-        @Nullable Tenure longest = null;
-        @Nullable Tenure longestOfOthers = null;
+        @Nullable Tenure lastEnding = null;
+        @Nullable Tenure lastEndingOfOthers = null;
         for (Tenure tenure : tenures) {
             Tenure other =
-                    longest != null && longest.join.process() != tenure.join.process() ? longest : longestOfOthers;
+                    lastEnding != null && lastEnding.join.process() != tenure.join.process() ? lastEnding : lastEndingOfOthers;
             if (other != null && tenure.from() < other.until && other.from() < tenure.until) {
                 findings.add(finding(ownership, other, tenure));
             }
-            if (longest == null || tenure.until >= longest.until) {
-                if (longest != null && longest.join.process() != tenure.join.process()) {
-                    longestOfOthers = longest;
+            if (lastEnding == null || tenure.until >= lastEnding.until) {
+                if (lastEnding != null && lastEnding.join.process() != tenure.join.process()) {
+                    lastEndingOfOthers = lastEnding;
                 }
-                longest = tenure;
-            } else if (tenure.join.process() != longest.join.process()
-                    && (longestOfOthers == null || tenure.until >= longestOfOthers.until)) {
-                longestOfOthers = tenure;
+                lastEnding = tenure;
+            } else if (tenure.join.process() != lastEnding.join.process()
+                    && (lastEndingOfOthers == null || tenure.until >= lastEndingOfOthers.until)) {
+                lastEndingOfOthers = tenure;
             }
         }
         return findings.stream();

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   pid, epoch, seq    of the producer                prog        position in that producer's program, over its processes
- *   node               that answered                  err, why    the name of the error, and its message
+ *   node               that responded                 err, why    the name of the error, and its message
  *   g, gen             consumer group, generation     rewind      true: this commit may go back
  *   memberEpoch        of a commit: its member's own generation, if members change generations separately
  *   rebalance          partitions assigned or revoked during the poll

@@ -23,7 +23,7 @@ final class AckRate {
     private final long beganNanos;
     private final List<Second> seconds = new ArrayList<>();
     private long lastNanos;
-    private long longestGapNanos;
+    private long maxGapNanos;
     private boolean started;
 
     AckRate(long beganNanos) {
@@ -34,7 +34,7 @@ final class AckRate {
         Second now = at(nanos);
         put(nanos, new Second(now.acknowledged() + 1, now.unknown()));
         if (started) {
-            longestGapNanos = Math.max(longestGapNanos, nanos - lastNanos);
+            maxGapNanos = Math.max(maxGapNanos, nanos - lastNanos);
         }
         started = true;
         lastNanos = nanos;
@@ -48,13 +48,13 @@ final class AckRate {
     /** A valid send ended without an acknowledgement. */
     synchronized void unacknowledged(long nanos) {
         if (started) {
-            longestGapNanos = Math.max(longestGapNanos, nanos - lastNanos);
+            maxGapNanos = Math.max(maxGapNanos, nanos - lastNanos);
         }
     }
 
     /** The longest time between acknowledgements, or from the last one to a send that ended without any. */
     synchronized Duration longestGap() {
-        return Duration.ofNanos(longestGapNanos);
+        return Duration.ofNanos(maxGapNanos);
     }
 
     synchronized List<Second> seconds() {

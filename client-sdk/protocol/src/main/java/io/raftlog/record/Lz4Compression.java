@@ -142,7 +142,7 @@ final class Lz4Compression extends Compression {
         try {
             target.advance(decompressor.decompress(source, at, length, target.array(), target.size(), room));
         } catch (LZ4Exception e) {
-            // The library does not tell a malformed block from one that lacks room.
+            // The library does not distinguish a malformed block from an output buffer that is too small.
             throw room < largest
                     ? target.limitExceeded()
                     : new CorruptBatchException("an LZ4 block is malformed or gives more than " + room + " bytes", e);

@@ -14,7 +14,7 @@ public record MetadataQuorum(int leaderId, long term, long highWatermark, List<R
     /**
      * @param voter false while it catches up to become one
      * @param lag how many of the leader's entries it lacks
-     * @param silentMs how long ago it last answered the leader
+     * @param silentMs the time since its last response to the leader
      */
     public record Replica(int nodeId, boolean voter, long lag, long silentMs) {}
 

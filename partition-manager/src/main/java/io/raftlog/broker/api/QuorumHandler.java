@@ -23,7 +23,7 @@ public record QuorumHandler(
         Supplier<Optional<RaftGroupStatus>> status,
         Supplier<Optional<RaftGroupMembership>> membership,
         IntFunction<CompletableFuture<Optional<MetadataQuorum>>> remote) {
-    /** Empty if no leader is known, or the leader does not answer. */
+    /** Empty if no leader is known, or the leader does not respond. */
     public CompletableFuture<Optional<MetadataQuorum>> handle() {
         return status.get()
                 .filter(group -> !group.leader() && group.leaderId() != 0)

@@ -6,7 +6,7 @@ import io.raftlog.partition.PartitionReplica.TimedOffset;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Queries that only the leader of a partition can answer, whichever node that is.
+ * Queries that only the leader of a partition can serve, whichever node that is.
  *
  * <p>Thread-safe.
  */

@@ -14,20 +14,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Answers scrapes.
+ * Serves Prometheus scrapes.
  *
- * <p>The leaders of all partitions are asked for the lag of consumer groups. If they take long, a scrape shows what they
- * told the last one.
+ * <p>The lag of consumer groups needs a query to all partition leaders. If that query is slow, a scrape shows the
+ * result of the previous one.
  *
  * <p>Thread-safe.
  */
 public final class MetricsPage {
     private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
-    private static final Duration PATIENCE = Duration.ofMillis(50);
+    private static final Duration QUERY_TIMEOUT = Duration.ofMillis(50);
     /** Older reports are not shown. */
     private static final long VALID_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private record Asked(long atNanos, CompletableFuture<List<GroupReport>> reports) {}
+    private record Query(long atNanos, CompletableFuture<List<GroupReport>> reports) {}
 
     private final NodeMetrics metrics;
     private final Handlers handlers;
@@ -36,8 +36,8 @@ public final class MetricsPage {
     private final DiskSpaceGuard space;
     private final Gauges gauges;
     private final GroupMeters groupMeters;
-    private Asked lastAnswered = new Asked(System.nanoTime(), CompletableFuture.completedFuture(List.of()));
-    private Asked asked = lastAnswered;
+    private Query lastCompleted = new Query(System.nanoTime(), CompletableFuture.completedFuture(List.of()));
+    private Query currentQuery = lastCompleted;
 
     public MetricsPage(NodeMetrics metrics, Handlers handlers, ServingGate gate, DiskSpaceGuard space) {
         this.metrics = metrics;
@@ -62,15 +62,15 @@ public final class MetricsPage {
             // Another node coordinates them.
             return CompletableFuture.completedFuture(List.of());
         }
-        if (asked.reports().isDone()) {
-            lastAnswered = asked;
-            asked = new Asked(System.nanoTime(), GroupReport.all(groups).exceptionally(failure -> List.of()));
+        if (currentQuery.reports().isDone()) {
+            lastCompleted = currentQuery;
+            currentQuery = new Query(System.nanoTime(), GroupReport.all(groups).exceptionally(failure -> List.of()));
         }
-        boolean valid = System.nanoTime() - lastAnswered.atNanos() < VALID_NANOS;
-        return asked.reports()
+        boolean valid = System.nanoTime() - lastCompleted.atNanos() < VALID_NANOS;
+        return currentQuery.reports()
                 .copy()
                 .completeOnTimeout(
-                        valid ? lastAnswered.reports().join() : List.of(), PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+                        valid ? lastCompleted.reports().join() : List.of(), QUERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private synchronized String text(

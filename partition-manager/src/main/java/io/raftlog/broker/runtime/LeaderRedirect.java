@@ -3,7 +3,7 @@ package io.raftlog.broker.runtime;
 import io.raftlog.model.NodeAddress;
 
 /**
- * The leader of a partition, as far as the answering node knows.
+ * The leader of a partition, as far as the responding node knows.
  *
  * <p>Immutable.
  *

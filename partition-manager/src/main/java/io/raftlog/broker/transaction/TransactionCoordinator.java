@@ -119,7 +119,10 @@ public final class TransactionCoordinator {
                 producer.transactionalId(), producer.id(), producer.epoch(), partitions, offsets, clock.millis());
     }
 
-    /** Throws unless the producer has added offsets to its open transaction. Only the coordinator's replica can tell. */
+    /**
+     * Throws unless the producer has added offsets to its open transaction. Only the coordinator's replica is recent
+     * enough for this check.
+     */
     public void verifyOffsets(TransactionalProducer producer) {
         requireAccepted(
                 replica().verify(producer.transactionalId(), producer.id(), producer.epoch(), Transaction::offsets));

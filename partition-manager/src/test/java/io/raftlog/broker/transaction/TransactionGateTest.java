@@ -80,7 +80,7 @@ class TransactionGateTest {
         assertThat(successor.epoch()).isGreaterThan(producer.epoch());
     }
 
-    /** A client may write as soon as its commit is answered. The markers are still being written then. */
+    /** A client may write as soon as its commit is acknowledged. The markers are still being written then. */
     @Test
     void theNextTransactionBeginsWhenTheOneBeforeHasEnded() {
         enlist(partition);

@@ -263,7 +263,7 @@ public class RatisStateMachine extends BaseStateMachine {
 
     /**
      * The leader's Raft log begins after the entries that this replica needs. Ratis calls this repeatedly and forgets
-     * the request once it is answered, so an incomplete seed is reported as unavailable. (With an incomplete future
+     * the request once it has a response, so an incomplete seed is reported as unavailable. (With an incomplete future
      * Ratis would remember the first requested index, and hang if a new leader needed a lower one.)
      */
     @Override

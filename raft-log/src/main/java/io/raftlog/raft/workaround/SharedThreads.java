@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * The threads on which a replica answers its leader: those of the whole node, in place of a pool for each group.
+ * The threads on which a replica responds to its leader: those of the whole node, in place of a pool for each group.
  *
  * <p>Defect: the pool of an idle group ends its thread, and the thread that reads the connection has to start it again
  * while all groups wait.

@@ -91,7 +91,7 @@ record Difference(String field, String kafka, String raftlog) {
         return keys;
     }
 
-    /** Elements with the same key, and those without one, are told apart by their position. */
+    /** Elements with the same key, and those without one, are distinguished by their position. */
     private static Map<String, Object> byKey(List<?> elements) {
         Map<String, Object> byKey = new LinkedHashMap<>();
         for (Object element : elements) {

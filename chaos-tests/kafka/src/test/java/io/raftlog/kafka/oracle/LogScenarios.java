@@ -357,7 +357,7 @@ final class LogScenarios {
         return new ListOffsetsRequestData().setReplicaId(-1).setTopics(topics);
     }
 
-    /** Asks for the largest timestamp only while no record is deleted: Kafka would name a deleted one. */
+    /** Requests the largest timestamp only while no record is deleted: Kafka would name a deleted one. */
     private ListOffsetsPartition listOffsetsPartition() {
         int partition = partition();
         long timestamp = s.oneIn(2)

@@ -133,7 +133,7 @@ final class TopicScenarios {
                             .setAllowAutoTopicCreation(false),
                     s.between(4, ApiKeys.METADATA.latestVersion()));
         }
-        // Before version 4 every request allows creation. Version 0 asks for all topics with an empty list.
+        // Before version 4 every request allows creation. Version 0 requests all topics with an empty list.
         s.send(new MetadataRequestData().setTopics(List.of()), s.between(0, 3));
         s.send(new MetadataRequestData().setTopics(null), s.between(1, ApiKeys.METADATA.latestVersion()));
         for (int i = 0; i < 3; i++) {

@@ -28,19 +28,19 @@ public final class ProduceBugs {
     public static List<CompletableFuture<AppendResult.Appended>> refusedIfBusy(
             ProduceHandler handler, PartitionId id, List<ByteBuffer> batches, AppendOrder order) {
         AtomicLong pending = PENDING_BYTES.computeIfAbsent(id, first -> new AtomicLong());
-        List<CompletableFuture<AppendResult.Appended>> answers = new ArrayList<>();
+        List<CompletableFuture<AppendResult.Appended>> results = new ArrayList<>();
         for (ByteBuffer batch : batches) {
             int bytes = batch.remaining();
             if (pending.get() > 0 && pending.get() + bytes > BUSY_BYTES) {
-                answers.add(new RequestException(ErrorCode.BUSY, pending + " bytes are waiting to be replicated", "")
+                results.add(new RequestException(ErrorCode.BUSY, pending + " bytes are waiting to be replicated", "")
                         .toFuture());
             } else {
                 pending.addAndGet(bytes);
-                answers.add(handler.append(id, List.of(batch))
+                results.add(handler.append(id, List.of(batch))
                         .get(0)
-                        .whenComplete((answer, failure) -> pending.addAndGet(-bytes)));
+                        .whenComplete((result, failure) -> pending.addAndGet(-bytes)));
             }
         }
-        return answers;
+        return results;
     }
 }

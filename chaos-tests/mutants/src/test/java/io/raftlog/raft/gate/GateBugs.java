@@ -13,7 +13,7 @@ public final class GateBugs {
     }
 
     /** Uses the vote file of Ratis without comparing it to the backup. */
-    public static boolean neverForgotten(Vote told, Vote written) {
+    public static boolean neverForgotten(Vote sent, Vote written) {
         return false;
     }
 }

@@ -12,7 +12,7 @@ final class AckTimes {
     private static final long NONE = 0;
 
     private final long[] lastNanos;
-    private final long[] longestGapNanos;
+    private final long[] maxGapNanos;
     private final long[] firstAfterFaultNanos;
     private long faultNanos;
     private long doneNanos;
@@ -20,13 +20,13 @@ final class AckTimes {
     /** All times are values of {@link System#nanoTime()}; partitions that did not acknowledge yet count from now. */
     AckTimes(int partitions, long nowNanos) {
         lastNanos = new long[partitions];
-        longestGapNanos = new long[partitions];
+        maxGapNanos = new long[partitions];
         firstAfterFaultNanos = new long[partitions];
         Arrays.fill(lastNanos, nowNanos);
     }
 
     synchronized void acknowledged(int partition, long sentNanos, long nowNanos) {
-        longestGapNanos[partition] = Math.max(longestGapNanos[partition], nowNanos - lastNanos[partition]);
+        maxGapNanos[partition] = Math.max(maxGapNanos[partition], nowNanos - lastNanos[partition]);
         lastNanos[partition] = nowNanos;
         if (doneNanos != NONE && sentNanos - doneNanos >= 0 && firstAfterFaultNanos[partition] == NONE) {
             firstAfterFaultNanos[partition] = nowNanos;
@@ -35,7 +35,7 @@ final class AckTimes {
 
     /** Resets the measurement when a fault begins. The current gap still counts. */
     synchronized void faultBegins(long nowNanos) {
-        Arrays.fill(longestGapNanos, 0);
+        Arrays.fill(maxGapNanos, 0);
         Arrays.fill(firstAfterFaultNanos, NONE);
         faultNanos = nowNanos;
         doneNanos = NONE;
@@ -57,6 +57,6 @@ final class AckTimes {
 
     /** The longest time between two acknowledgements since the fault began. */
     synchronized Duration longestGap(int partition) {
-        return Duration.ofNanos(longestGapNanos[partition]);
+        return Duration.ofNanos(maxGapNanos[partition]);
     }
 }

@@ -150,7 +150,7 @@ public final class RebalanceBench {
     private static final class Timeline {
         private int owner = -1;
         private long lastNanos;
-        private long longestGapNanos;
+        private long maxGapNanos;
         private long pauseNanos;
         private boolean measuring;
         private boolean moved;
@@ -158,7 +158,7 @@ public final class RebalanceBench {
         synchronized void measure() {
             measuring = true;
             moved = false;
-            longestGapNanos = 0;
+            maxGapNanos = 0;
             pauseNanos = 0;
         }
 
@@ -167,7 +167,7 @@ public final class RebalanceBench {
                 moved = true;
                 pauseNanos = Math.max(pauseNanos, nowNanos - lastNanos);
             } else {
-                longestGapNanos = Math.max(longestGapNanos, nowNanos - lastNanos);
+                maxGapNanos = Math.max(maxGapNanos, nowNanos - lastNanos);
             }
             owner = member;
             lastNanos = nowNanos;
@@ -183,7 +183,7 @@ public final class RebalanceBench {
             if (moved) {
                 pauses.add(pauseNanos / 1e6);
             } else {
-                gaps.add(longestGapNanos / 1e6);
+                gaps.add(maxGapNanos / 1e6);
             }
         }
     }

@@ -14,7 +14,7 @@ import java.util.TreeSet;
  * <p>Immutable.
  *
  * @param epoch the group generation; it grows when the assignment has to change
- * @param coordinatorId the node that answered
+ * @param coordinatorId the node that responded
  * @param sessionTimeout a member without heartbeats for this long is removed
  */
 public record GroupDescription(

@@ -201,11 +201,11 @@ final class FailoverElection {
     /** Handles the request of another node that suspects the same leader. */
     List<PreVote> answerPreVote(PreVoteRequest request, long nowMs) {
         return request.candidacies().stream()
-                .map(candidacy -> answerPreVote(request.candidate(), candidacy, nowMs))
+                .map(candidacy -> decidePreVote(request.candidate(), candidacy, nowMs))
                 .toList();
     }
 
-    private PreVote answerPreVote(int candidate, Candidacy candidacy, long nowMs) {
+    private PreVote decidePreVote(int candidate, Candidacy candidacy, long nowMs) {
         ElectableReplica replica = replicas.get(candidacy.group());
         if (replica == null || !replica.voters().contains(self)) {
             return PreVote.NOT_A_VOTER;

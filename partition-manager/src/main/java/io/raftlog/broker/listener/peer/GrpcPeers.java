@@ -58,7 +58,7 @@ public final class GrpcPeers implements PeerLinks {
         return link(node).thenCompose(link -> link.requestPreVotes(request, timeout));
     }
 
-    /** Empty if that node does not lead the metadata group. Fails if there is no answer in time. */
+    /** Empty if that node does not lead the metadata group. Fails if there is no response in time. */
     public CompletableFuture<Optional<MetadataQuorum>> describeQuorum(int node) {
         return link(node).thenCompose(GrpcPeer::describeQuorum);
     }

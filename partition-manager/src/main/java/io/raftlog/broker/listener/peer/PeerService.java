@@ -34,7 +34,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends heartbeats to the other nodes and answers their pre-vote requests. The heartbeats have their own thread, so
+ * Sends heartbeats to the other nodes and handles their pre-vote requests. The heartbeats have their own thread, so
  * that nothing slow on this node delays them.
  *
  * <p>Thread-safe.

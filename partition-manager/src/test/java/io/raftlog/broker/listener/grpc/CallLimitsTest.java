@@ -101,7 +101,7 @@ class CallLimitsTest {
 
             small.call(3, UNARY, number(RESPONSE_BYTES));
             small.send(RawHttp2.PING, 0, 0, new byte[8]);
-            // The ping is answered after everything about the earlier calls.
+            // The ping's acknowledgement follows all frames of the earlier calls.
             for (RawHttp2.Frame frame = small.next(); frame.type() != RawHttp2.PING; frame = small.next()) {
                 assertThat(frame.type()).isNotEqualTo(RawHttp2.RST_STREAM);
             }

@@ -72,7 +72,7 @@ class FetchSessionProperties {
         final Map<TopicPartition, Long> positions = new HashMap<>();
         final Map<TopicPartition, State> received = new HashMap<>();
         boolean knowsIds = true;
-        /** How many partitions the last request and its answer named. */
+        /** How many partitions the last request and its response named. */
         int requestedPartitions;
 
         int returnedPartitions;

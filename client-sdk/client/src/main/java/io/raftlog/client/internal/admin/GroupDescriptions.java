@@ -27,7 +27,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** Translates the coordinator's answers about groups to values of the admin API. */
+/** Translates the coordinator's responses about groups to values of the admin API. */
 final class GroupDescriptions {
     private static final Comparator<TopicPartition> BY_NAME =
             Comparator.comparing(TopicPartition::topic).thenComparing(TopicPartition::partition);
