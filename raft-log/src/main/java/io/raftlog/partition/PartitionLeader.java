@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The leader's side of appending, within one term: decides on batches in the order of their arrival, assigns offsets,
- * and proposes all waiting batches as one Raft entry while earlier entries are still in flight (group commit). Any
+ * and proposes the batches that arrive while an entry is in flight as one Raft entry (group commit). Any
  * number of batches may wait: the listeners limit the bytes in flight.
  *
  * <p>It ends with the first failed proposal: from then on it is unknown what the Raft log contains, so it must not

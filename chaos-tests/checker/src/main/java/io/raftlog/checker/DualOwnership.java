@@ -84,7 +84,7 @@ final class DualOwnership implements Detector {
         }
     }
 
-    /** Compares each ownership with the earlier one of another process that lasts longest. */
+    /** Compares each ownership with the earlier one of another process that ends last. */
     private static Stream<Finding> overlaps(Ownership ownership, List<Tenure> tenures) {
         tenures.sort(Comparator.comparingLong(Tenure::from));
         var findings = new ArrayList<Finding>();

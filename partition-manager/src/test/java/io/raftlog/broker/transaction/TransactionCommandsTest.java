@@ -43,7 +43,7 @@ class TransactionCommandsTest {
         }
 
         /** Gives each new producer the id that was proposed for it; returns how many there were in the entry. */
-        int answer() {
+        int completeNext() {
             Proposal next = proposals.remove();
             next.reply()
                     .complete(new MetadataReply.Transactions(next.changes().stream()
@@ -70,7 +70,7 @@ class TransactionCommandsTest {
 
         List<Integer> entries = new ArrayList<>();
         while (!group.proposals.isEmpty()) {
-            entries.add(group.answer());
+            entries.add(group.completeNext());
         }
         assertThat(entries).hasSize(1 + MAX_QUEUED / MAX_COMMANDS_PER_ENTRY).startsWith(1, MAX_COMMANDS_PER_ENTRY);
         for (int i = 0; i < sent.size(); i++) {
@@ -87,7 +87,7 @@ class TransactionCommandsTest {
         group.fail();
         assertThat(first).isCompletedWithValueMatching(TransactionCommandsTest::isUnavailable);
 
-        group.answer();
+        group.completeNext();
         assertThat(second).isCompletedWithValue(new Begun(2, (short) 0));
     }
 
@@ -98,7 +98,7 @@ class TransactionCommandsTest {
             commands.send(command(i), i % 2);
         }
 
-        assertThat(List.of(group.answer(), group.answer(), group.answer())).containsExactly(1, 3, 3);
+        assertThat(List.of(group.completeNext(), group.completeNext(), group.completeNext())).containsExactly(1, 3, 3);
     }
 
     private CompletableFuture<TransactionReply> begin(int producerId) {
