@@ -55,7 +55,7 @@ final class AcceptedConfigs {
                 "a replica that lacks acknowledged records never leads");
     }
 
-    /** These are stored and shown as they were set, but are not among a topic's effective settings. */
+    /** The keys of the ignored settings. They are stored and listed, but are not among a topic's effective settings. */
     static final Set<String> WITHOUT_EFFECT = Set.copyOf(IGNORED.names());
 
     private AcceptedConfigs() {}

@@ -18,7 +18,8 @@ import net.jqwik.api.Tuple;
 /** Compares the partition's state with a model that keeps every batch forever and searches all of them. */
 class PartitionStateProperties {
     /**
-     * A producer's next step: send again the batch {@code back} batches ago, or a new one after a gap of {@code gap}.
+     * A producer's next step. It retries an earlier batch ({@code back} 1 is the latest), or sends a new batch that
+     * skips {@code gap} sequence numbers.
      */
     record Move(int producer, int epochStep, int back, int gap, int count) {}
 

@@ -13,8 +13,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * {@code inconsistent-offsets} between replicas: {@code dump} operations, one for each node, found different records at
- * one offset of their disks. The records of dumps (as CRCs, for example) are only compared with each other. Linear.
+ * Reports {@code inconsistent-offsets} if two replicas have different records at one offset. Each node's files are read
+ * by a {@code dump} operation. Dumps are compared only with each other, so they may hold CRCs instead of records. Runs
+ * in linear time.
  */
 final class ReplicaDumps implements Detector {
     private record Place(String key, long offset) {}

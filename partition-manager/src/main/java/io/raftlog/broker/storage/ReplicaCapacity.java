@@ -29,7 +29,7 @@ public record ReplicaCapacity(int replicas, String limit) {
     /** The threads of a node without replicas, and some for clients. */
     private static final int OTHER_THREADS = 250;
 
-    /** Measured with a thousand idle replicas: 80 KiB, of which the node itself needs a half. */
+    /** Leaves a margin above the 80 KiB per replica that were measured with a thousand idle replicas. */
     private static final long HEAP_PER_REPLICA = 128 << 10;
 
     private static final long OTHER_HEAP = 64 << 20;

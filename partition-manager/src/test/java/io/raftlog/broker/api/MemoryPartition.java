@@ -41,7 +41,7 @@ public final class MemoryPartition implements LocalPartition {
     public volatile boolean holdBack;
     public int leaderId = 1;
     boolean confirmsLeadership = true;
-    /** How many batches were appended together, each time. */
+    /** The number of batches in each append call. */
     public final List<Integer> appends = new ArrayList<>();
     /** Transactions that got a marker; the log has none. */
     public final List<TransactionEnd> ended = new ArrayList<>();

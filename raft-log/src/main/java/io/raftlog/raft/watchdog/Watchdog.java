@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 public final class Watchdog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Watchdog.class);
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
-    /** Longer than a slow disk needs. */
+    /** The timeout is long enough that a slow disk does not count as a stall. */
     private static final int STALL_TIMEOUT_SECONDS = 30;
 
     private final int stallTimeoutSeconds;

@@ -171,7 +171,7 @@ public final class VoteBackup {
         return newest.content().vote().equals(new Vote(term, votedFor));
     }
 
-    /** Durable when this returns. */
+    /** Writes the vote, and forces it to disk before returning. */
     public synchronized void save(SavedVote content) throws IOException {
         if (!allocated) {
             writeBoth(content);

@@ -52,7 +52,7 @@ class OvertakenElectionTest {
             host.addGroup(GROUP, members);
             RaftServer.Division division = opened.join().division();
             await().atMost(DEADLINE).until(() -> {
-                // Its own election ends at once, since no other member responds.
+                // The replica's own election ends at once, since no other member responds.
                 synchronized (division) {
                     return RatisCandidate.create().startElection(division) && failsToBecomeLeader(division);
                 }

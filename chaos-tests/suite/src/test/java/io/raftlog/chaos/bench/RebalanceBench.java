@@ -62,7 +62,7 @@ public final class RebalanceBench {
      * The measurements of one join.
      *
      * @param moved the number of partitions that moved to the new member
-     * @param settledMs from its first call until it had read a record of each of its partitions
+     * @param settledMs the time from the new member's first call until it had read a record of each of its partitions
      */
     public record Arrival(int moved, double settledMs, double medianPauseMs, double worstPauseMs) {}
 

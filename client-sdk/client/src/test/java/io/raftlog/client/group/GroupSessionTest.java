@@ -109,7 +109,7 @@ class GroupSessionTest {
         });
         member.leave().get(10, TimeUnit.SECONDS);
 
-        // Two for each 20 ms, and some to begin with.
+        // The bound allows two heartbeats per 20 ms, plus a few for joining.
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
         assertThat(coordinator.heartbeats.get()).isLessThan(10 + millis / 8);
     }

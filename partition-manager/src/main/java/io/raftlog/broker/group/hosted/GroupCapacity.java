@@ -100,7 +100,10 @@ final class GroupCapacity {
         }
     }
 
-    /** How many of the wanted new offsets there is room for. */
+    /**
+     * The number of new offsets that fit within the limit, at most {@code wanted}. Schedules an eviction if one is
+     * needed.
+     */
     long roomForOffsets(String groupId, long wanted) {
         long free = (long) limits.offsets() - index.offsetCount();
         if (wanted > 0 && wanted > free) {

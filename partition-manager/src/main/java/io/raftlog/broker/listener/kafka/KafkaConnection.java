@@ -57,9 +57,11 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     private final ClientErrorLog errorLog;
     private final RequestFrames frames;
     private final Duration maxIdle;
-    /** Read but not started. Produce requests that start together can share an entry of the Raft log. */
+    /**
+     * Requests that are read but not started. Produce requests that start together can share an entry of the Raft log.
+     */
     private final Deque<Received> queued = new ArrayDeque<>();
-    /** Started, and without a response so far. */
+    /** Requests that have started, and whose response is not written yet. */
     private final Deque<InFlight> inFlight = new ArrayDeque<>();
 
     private final AppendOrder order = new AppendOrder();

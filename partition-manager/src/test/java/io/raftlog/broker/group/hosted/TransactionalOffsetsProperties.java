@@ -28,7 +28,7 @@ class TransactionalOffsetsProperties {
 
     private static final class Run extends KafkaGroupRequests {
         private final List<String> steps = new ArrayList<>();
-        /** In the order in which they were written; -1 where the offset was removed. */
+        /** All offsets, in the order of writing; -1 where the offset was removed. */
         private final List<Long> written = new ArrayList<>(List.of(-1L));
         /** By producer id, the index of the last offset of its open transaction. */
         private final Map<Long, Integer> open = new HashMap<>();
