@@ -91,8 +91,9 @@ final class DualOwnership implements Detector {
         @Nullable Tenure lastEnding = null;
         @Nullable Tenure lastEndingOfOthers = null;
         for (Tenure tenure : tenures) {
-            Tenure other =
-                    lastEnding != null && lastEnding.join.process() != tenure.join.process() ? lastEnding : lastEndingOfOthers;
+            Tenure other = lastEnding != null && lastEnding.join.process() != tenure.join.process()
+                    ? lastEnding
+                    : lastEndingOfOthers;
             if (other != null && tenure.from() < other.until && other.from() < tenure.until) {
                 findings.add(finding(ownership, other, tenure));
             }

@@ -67,10 +67,13 @@ public final class MetricsPage {
             currentQuery = new Query(System.nanoTime(), GroupReport.all(groups).exceptionally(failure -> List.of()));
         }
         boolean valid = System.nanoTime() - lastCompleted.atNanos() < VALID_NANOS;
-        return currentQuery.reports()
+        return currentQuery
+                .reports()
                 .copy()
                 .completeOnTimeout(
-                        valid ? lastCompleted.reports().join() : List.of(), QUERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+                        valid ? lastCompleted.reports().join() : List.of(),
+                        QUERY_TIMEOUT.toMillis(),
+                        TimeUnit.MILLISECONDS);
     }
 
     private synchronized String text(

@@ -98,7 +98,8 @@ class TransactionCommandsTest {
             commands.send(command(i), i % 2);
         }
 
-        assertThat(List.of(group.completeNext(), group.completeNext(), group.completeNext())).containsExactly(1, 3, 3);
+        assertThat(List.of(group.completeNext(), group.completeNext(), group.completeNext()))
+                .containsExactly(1, 3, 3);
     }
 
     private CompletableFuture<TransactionReply> begin(int producerId) {
