@@ -29,7 +29,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
     <maven.compiler.release>17</maven.compiler.release>
-    <!-- The command's first build needs no tests, and half as long without them. -->
+    <!-- ./raftlog sets this for its own build, which needs no tests and takes half as long without them. -->
     <skip.test.compile>false</skip.test.compile>
     <skipTests>false</skipTests>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
@@ -53,7 +53,7 @@
     <snappy.version>1.1.10.12</snappy.version>
     <jspecify.version>1.0.0</jspecify.version>
     <junit.version>5.14.4</junit.version>
-    <!-- Exactly this one: the terms of use changed with 1.10. The enforcer holds it. -->
+    <!-- Do not upgrade: jqwik's terms of use changed with 1.10. The enforcer plugin pins this version. -->
     <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
@@ -62,16 +62,18 @@
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir.version>2.103.0</palantir.version>
-    <!-- Module tests of heavier modules add to this. -->
+    <!-- Modules with heavier tests add to these JVM options. -->
     <surefire.argLine>-Xmx1g</surefire.argLine>
     <!-- Set by modules that are built after the distribution: their tests start nodes from it. -->
     <surefire.distribution/>
-    <!-- The fast tier: without @Slow and @LongRunning, and with fewer tries. The profiles "full" and "long" are the others. -->
+    <!-- The default is the fast tier: it skips @Slow and @LongRunning tests, and gives property tests fewer tries. The
+         profiles "full" and "long" select the other tiers. -->
     <excludedGroups>slow,long</excludedGroups>
     <tries.percent>10</tries.percent>
-    <!-- Of all properties, so that a build fails only for what was changed. Empty for random seeds. -->
+    <!-- The seed of all property tests. It is fixed so that a build fails only because of a code change. Leave it empty
+         for random seeds. -->
     <raftlog.seed>1</raftlog.seed>
-    <!-- Most tests are over before the second compiler is of use: a third less processor time without it. -->
+    <!-- Most tests end before the C2 JIT compiler pays off. Disabling it saves a third of the CPU time. -->
     <surefire.compiler>-XX:TieredStopAtLevel=1</surefire.compiler>
   </properties>
 
@@ -119,7 +121,7 @@
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <!-- What the tests of several modules share: packages hostile and tier. -->
+        <!-- Test helpers that several modules share: the packages "hostile" and "tier". -->
         <groupId>io.raftlog</groupId>
         <artifactId>raftlog-protocol</artifactId>
         <version>${project.version}</version>
@@ -419,7 +421,7 @@
               <raftlog.seed>${raftlog.seed}</raftlog.seed>
               <raftlog.test.distribution>${surefire.distribution}</raftlog.test.distribution>
             </systemPropertyVariables>
-            <!-- Surefire's default patterns silently skip the last two. -->
+            <!-- Surefire's default patterns would silently skip *Properties and *Rules. -->
             <includes>
               <include>**/*Test.java</include>
               <include>**/*Properties.java</include>
@@ -516,7 +518,7 @@
 
   <profiles>
     <profile>
-      <!-- On unless -Dquick is given: Error Prone and NullAway, every warning an error. -->
+      <!-- Runs Error Prone and NullAway, and treats every warning as an error. Active unless -Dquick is given. -->
       <id>checked</id>
       <activation>
         <property>
@@ -553,7 +555,7 @@
       </build>
     </profile>
     <profile>
-      <!-- -Dquick: compile only, for a tight loop. Never what is committed by. -->
+      <!-- -Dquick compiles without the checks, for a fast edit loop. Build without it before committing. -->
       <id>quick</id>
       <activation>
         <property>
@@ -574,7 +576,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- The tests that are @LongRunning, and then all other properties. They get random seeds and more tries. -->
+      <!-- Runs the @LongRunning tests, and then all other property tests, with random seeds and more tries. -->
       <id>long</id>
       <properties>
         <groups>long</groups>
@@ -623,7 +625,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- What is installed: an archive, a Debian package, a container image. -->
+      <!-- Builds the release artifacts: an archive, a Debian package and a container image. -->
       <id>release</id>
       <modules>
         <module>tools/release</module>

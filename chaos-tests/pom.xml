@@ -21,7 +21,7 @@
 
   <profiles>
     <profile>
-      <!-- The other tiers do not download these programs. -->
+      <!-- Only the long tier builds the third-party programs, so that the other tiers need not download them. -->
       <id>long</id>
       <modules>
         <module>programs</module>

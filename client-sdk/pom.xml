@@ -15,7 +15,7 @@
     <module>protocol</module>
     <module>client</module>
     <module>bom</module>
-    <!-- These depend on tools, so Maven builds them late. -->
+    <!-- The following modules depend on tools, so Maven builds them late. -->
     <module>node</module>
     <module>junit</module>
     <module>examples</module>

@@ -28,7 +28,7 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
-    <!-- Its producers write to simulated replicas. -->
+    <!-- Tests use the client's producers to write to simulated replicas. -->
     <dependency>
       <groupId>io.raftlog</groupId>
       <artifactId>raftlog-client</artifactId>

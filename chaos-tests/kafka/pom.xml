@@ -11,14 +11,15 @@
   <name>raftlog kafka tests</name>
   <description>What people run on Kafka, unmodified, on raftlog.</description>
 
-  <!-- A module of its own: nothing here is redistributed, and the other tests do not need it on their class path. -->
+  <!-- These tests are a separate module because their dependencies are not redistributed, and the other tests do not
+       need them on their class path. -->
   <properties>
     <surefire.distribution>${project.basedir}/../../tools/target/dist</surefire.distribution>
   </properties>
 
   <dependencies>
     <dependency>
-      <!-- MirrorMaker's other cluster. -->
+      <!-- The MirrorMaker tests start their second cluster from this distribution. -->
       <groupId>io.raftlog</groupId>
       <artifactId>raftlog-tools</artifactId>
       <type>pom</type>
@@ -46,7 +47,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- The two file connectors. -->
+      <!-- The examples contain the two file connectors. -->
       <groupId>io.raftlog</groupId>
       <artifactId>raftlog-examples</artifactId>
       <version>${project.version}</version>
@@ -64,7 +65,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- kafka-configs is still in there. -->
+      <!-- The kafka-configs tool is still part of Kafka's core jar. -->
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka_2.13</artifactId>
       <version>${kafka.version}</version>
@@ -79,7 +80,8 @@
 
   <profiles>
     <profile>
-      <!-- The programs are built first. None of their jars is on the class path of the tests. -->
+      <!-- These dependencies only make Maven build the programs first. None of their jars is on the class path of the
+           tests. -->
       <id>long</id>
       <dependencies>
         <dependency>

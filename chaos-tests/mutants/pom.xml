@@ -12,7 +12,8 @@
   <description>Bugs that are injected into the code as it is loaded, and the tests that must detect each.</description>
 
   <dependencies>
-    <!-- Comes after every module whose tests run here; those are taken from its target/test-classes. -->
+    <!-- This dependency makes Maven first build every module whose tests run here. The tests are loaded from each
+         module's target/test-classes. -->
     <dependency>
       <groupId>io.raftlog</groupId>
       <artifactId>raftlog-verify</artifactId>

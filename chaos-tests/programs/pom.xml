@@ -36,7 +36,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <!-- What the tests give to Java. -->
+            <!-- Writes the class path with which the tests start the program. -->
             <id>class-path</id>
             <phase>process-classes</phase>
             <goals>

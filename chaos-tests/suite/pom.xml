@@ -49,7 +49,8 @@
     <profile>
       <id>long</id>
       <properties>
-        <!-- These tests relay the traffic between their nodes, and the second compiler would take the time for that. -->
+        <!-- The C2 JIT compiler stays off: it would take CPU time that these tests need to relay the traffic between
+             their nodes. -->
         <surefire.compiler>-XX:TieredStopAtLevel=1</surefire.compiler>
       </properties>
     </profile>

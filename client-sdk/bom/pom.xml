@@ -2,7 +2,8 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <!-- Without a parent: it would bring the versions of all libraries along, and change those of the project that imports this. -->
+  <!-- This BOM has no parent. It would inherit the versions of all our libraries, and impose them on every project that
+       imports it. -->
   <groupId>io.raftlog</groupId>
   <artifactId>raftlog-bom</artifactId>
   <version>0.1.0-SNAPSHOT</version>

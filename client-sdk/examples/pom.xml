@@ -42,7 +42,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <!-- What ./run gives to Java. -->
+            <!-- Writes the class path that ./run passes to Java. -->
             <id>class-path</id>
             <phase>process-classes</phase>
             <goals>
@@ -51,7 +51,8 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <outputFile>${project.build.directory}/class-path</outputFile>
-              <!-- Also if nothing changed: by its age ./run knows whether the client is newer. -->
+              <!-- Rewrite the file even if it is unchanged: ./run compares its modification time with that of the
+                   sources to decide whether to rebuild. -->
               <regenerateFile>true</regenerateFile>
             </configuration>
           </execution>
@@ -62,7 +63,7 @@
 
   <profiles>
     <profile>
-      <!-- Without their tests the examples need the client alone, and ./run builds no more than that. -->
+      <!-- The test dependencies are in a profile, so that ./run, which skips tests, builds only the client. -->
       <id>tests</id>
       <activation>
         <property>

@@ -17,14 +17,14 @@
       <artifactId>raftlog-client</artifactId>
     </dependency>
     <dependency>
-      <!-- The nodes, packed. -->
+      <!-- Contains the server and its libraries, packed into one jar. -->
       <groupId>io.raftlog</groupId>
       <artifactId>raftlog-node</artifactId>
       <version>${project.version}</version>
       <scope>runtime</scope>
     </dependency>
     <dependency>
-      <!-- Compiled against here, and loaded from raftlog-node in a class loader of its own. -->
+      <!-- Needed only to compile. At run time its classes are loaded from raftlog-node by a separate class loader. -->
       <groupId>io.raftlog</groupId>
       <artifactId>raftlog-local</artifactId>
       <optional>true</optional>

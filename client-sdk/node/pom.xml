@@ -13,7 +13,7 @@
 
   <dependencies>
     <dependency>
-      <!-- What is in the jar must not be on a user's class path. -->
+      <!-- The scope is "provided" because the libraries packed into this jar must not reach a user's class path. -->
       <groupId>io.raftlog</groupId>
       <artifactId>raftlog-tools</artifactId>
       <type>pom</type>

@@ -51,7 +51,7 @@
           <execution>
             <id>default-testCompile</id>
             <configuration>
-              <!-- Other modules depend on the archive of these. -->
+              <!-- Always compile the test classes, because other modules depend on this module's test jar. -->
               <skip>false</skip>
             </configuration>
           </execution>

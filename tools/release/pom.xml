@@ -81,7 +81,7 @@
                   <dst>/lib/systemd/system/raftlog.service</dst>
                 </data>
                 <data>
-                  <!-- What an administrator changes is in /etc, and an upgrade keeps it. -->
+                  <!-- The configuration lives in /etc, where an upgrade keeps an administrator's changes. -->
                   <type>link</type>
                   <linkName>/opt/raftlog/conf</linkName>
                   <linkTarget>/etc/raftlog</linkTarget>

@@ -12,7 +12,8 @@
   <description>A Flink job with the exactly-once sink.</description>
 
   <properties>
-    <!-- The version that the connector ships with. Its sink calls an internal method that Kafka's client 4.3 no longer has. -->
+    <!-- The Kafka version that Flink's connector ships with. The connector's sink calls an internal method that Kafka's
+         client 4.3 no longer has. -->
     <kafka.version>4.2.0</kafka.version>
   </properties>
 

@@ -11,7 +11,7 @@
       <outputDirectory/>
       <excludes>
         <exclude>bin/**</exclude>
-        <!-- What ./raftlog leaves there. -->
+        <!-- Exclude the class archives and the build stamp that ./raftlog leaves in the distribution. -->
         <exclude>*.jsa</exclude>
         <exclude>built</exclude>
       </excludes>

@@ -39,7 +39,7 @@
       </excludes>
     </dependencySet>
     <dependencySet>
-      <!-- Never on the class path of a node. -->
+      <!-- The jars in lib/verify are never on the class path of a node. -->
       <outputDirectory>lib/verify</outputDirectory>
       <scope>runtime</scope>
       <useProjectArtifact>false</useProjectArtifact>

@@ -1,4 +1,4 @@
-<!-- A node: everything into files that roll by size, 100 MB of them at most. -->
+<!-- Logging of a node: everything goes to files that roll by size, 100 MB in total at most. -->
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
   <variable name="encoder.text" value="ch.qos.logback.classic.encoder.PatternLayoutEncoder"/>
@@ -14,9 +14,10 @@
       <maxFileSize>10MB</maxFileSize>
     </triggeringPolicy>
     <encoder class="${encoder.${raftlog.log.format:-text}}">
-      <!-- Text only. Messages contain ids that clients choose: none may pose as a record, or control a terminal. -->
+      <!-- The pattern applies only to the text format. Messages contain ids that clients choose, so the pattern keeps
+           an id from forging a log line or controlling a terminal. -->
       <pattern>%d{"yyyy-MM-dd'T'HH:mm:ss.SSS'Z'",UTC} %-5level [%thread] %logger{30}: %replace(%replace(%msg){'\n','$0    '}%n%ex){'[\p{Cc}\u202a-\u202e\u2066-\u2069&amp;&amp;[^\n\t]]|\n(?=\d+-\d+-\d+T)','?'}%nopex</pattern>
-      <!-- JSON only. -->
+      <!-- The following settings apply only to the JSON format. -->
       <withFormattedMessage>true</withFormattedMessage>
       <withMessage>false</withMessage>
       <withArguments>false</withArguments>

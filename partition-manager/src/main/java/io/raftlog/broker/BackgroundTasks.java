@@ -131,7 +131,8 @@ final class BackgroundTasks implements AutoCloseable {
     }
 
     /**
-     * The node's Raft address if its host has changed. Its Raft groups keep the first address, but it registers its client address at each start.
+     * Returns the node's new Raft address if the node has moved to another host. The Raft groups keep the original
+     * address, so the new host is taken from the client address, which a node registers at each start.
      */
     private Optional<NodeAddress> movedTo(RaftMember node) {
         return images.latest()
@@ -170,7 +171,7 @@ final class BackgroundTasks implements AutoCloseable {
      * Starts the tasks. No replica is opened, moved or served before the node is registered: until then its copy of the
      * metadata may be outdated.
      *
-     * @return fails if the cluster refuses the node
+     * @return a future that fails if the cluster refuses the node
      */
     CompletableFuture<Void> start(ServingGate gate) {
         CompletableFuture<Void> admitted = registration.outcome().thenRun(() -> {
@@ -197,7 +198,7 @@ final class BackgroundTasks implements AutoCloseable {
         return admitted;
     }
 
-    /** Fails when the cluster has removed this node. */
+    /** Returns a future that fails when the cluster has removed this node. */
     CompletableFuture<Void> removed() {
         return removed;
     }

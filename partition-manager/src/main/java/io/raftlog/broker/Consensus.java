@@ -42,7 +42,7 @@ import java.util.stream.Collectors;
  *
  * @param metadata the metadata group; this node may have no replica of it
  * @param reports sends changes of this node's replicas to the metadata group
- * @param quarantined the replicas that are not opened
+ * @param quarantined the replicas that are not opened because they are quarantined
  * @param levels the cluster levels that the nodes support
  */
 record Consensus(

@@ -31,12 +31,12 @@ import java.util.function.Function;
 
 /** Binds a node's ports, or explains why that is not possible. */
 final class Listeners {
-    /** The in-flight bytes of one produce stream above which it is not read. */
+    /** The node stops reading from a produce stream that has more bytes than this in flight. */
     private static final int IN_FLIGHT_BYTES_PER_STREAM = 8 << 20;
 
     private Listeners() {}
 
-    /** @param machines as in {@link RaftHost#start} */
+    /** @param machines creates the state machine of a group, see {@link RaftHost#start} */
     static RaftHost raft(RaftHost.Config config, Function<UUID, ReplicatedStateMachine> machines)
             throws NodeStartException {
         requireKnownHost(config.bind(), ConfigKeys.RAFT_LISTEN);
@@ -48,7 +48,7 @@ final class Listeners {
         }
     }
 
-    /** If Ratis cannot bind, it exits the process without an explanation. */
+    /** Checks the port in advance, because Ratis exits the process without an explanation if it cannot bind. */
     private static void requireFree(NodeAddress listen) throws IOException {
         try (ServerSocket probe = new ServerSocket()) {
             probe.bind(new InetSocketAddress(listen.host(), listen.port()));

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 
 /**
  * The HTTP listener of a node, with its health checks and metrics. It starts first, because the rest of the node may
- * take long.
+ * take a long time to start.
  *
  * <p>Thread-safe.
  */
@@ -25,7 +25,7 @@ record Monitoring(HttpListener listener, NodeMetrics metrics) {
     private static final String READY = "/health/ready";
     private static final String CLUSTER = "/health/cluster";
 
-    /** @return empty if the configuration has no such port */
+    /** @return empty if no HTTP port is configured */
     static Optional<Monitoring> start(NodeConfig config, LatestMetadata images, Resources resources)
             throws NodeStartException {
         if (config.http().isEmpty()) {

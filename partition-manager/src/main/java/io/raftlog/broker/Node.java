@@ -64,8 +64,8 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Starts a node. Returns once clients can connect, which may be before it is {@link #ready()}. If the node can no
-     * longer keep its promises later, it halts the process.
+     * Starts a node. Returns once clients can connect, which may be before the node is {@link #ready()}. After a later
+     * fatal error, such as a failed disk write, the node halts the process.
      */
     public static Node start(NodeConfig config) throws NodeStartException {
         return start(config, NotedHalt::new);
@@ -157,7 +157,7 @@ public final class Node implements AutoCloseable {
 
     private void startTasks() {
         tasks.start(serving.gate()).thenCompose(admitted -> tasks.removed()).exceptionally(refused -> {
-            // Not on the registration thread: stopping waits for that thread to end.
+            // Stop on a new thread: this is the registration thread, and stopping waits for it to end.
             new Thread(() -> refused(refused), "raftlog-stop").start();
             return null;
         });
@@ -178,7 +178,7 @@ public final class Node implements AutoCloseable {
         LOG.info("stopping node {}", config.nodeId());
         tasks.stopBalancing();
         try {
-            // Keep serving meanwhile, so that refused clients are redirected to the new leaders.
+            // Keep serving during the handover, so that clients are redirected to the new leaders.
             handover.handOverBeforeStop(HANDOVER_TIMEOUT);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

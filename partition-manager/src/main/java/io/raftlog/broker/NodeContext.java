@@ -11,13 +11,13 @@ import java.time.InstantSource;
 import java.util.Optional;
 
 /**
- * What every layer of a node uses.
+ * The objects that all layers of a node share.
  *
  * <p>Thread-safe.
  *
  * @param images this node's copy of the metadata
  * @param clock the cluster time
- * @param notices added to the node's status
+ * @param notices the sources of the notices in the node's status
  * @param monitoring empty without an HTTP listener
  * @param resources closed with the node, in reverse order
  */

@@ -17,10 +17,10 @@ import java.util.function.Supplier;
  * <p>Thread-safe.
  */
 final class NodeNotices {
-    /** More than the skew of synchronized clocks plus the delay of a heartbeat. */
+    /** This limit is above the normal skew of synchronized clocks plus the delay of a heartbeat. */
     private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
 
-    /** Longer than replication plus an election in the metadata group. */
+    /** This limit is longer than replication plus an election in the metadata group. */
     private static final Duration MAX_METADATA_LAG = Duration.ofSeconds(30);
 
     private final List<Supplier<List<StatusNotice>>> sources = new CopyOnWriteArrayList<>();

@@ -17,7 +17,7 @@ import java.util.concurrent.Executors;
  * The threads that receive replica files from other nodes and send them. They are separate from other threads because
  * they wait for the network.
  *
- * @param receiving bounded: the number of replicas that are received at a time
+ * @param receiving a fixed pool, whose size limits how many replicas are received at a time
  */
 public record NodeSeeds(ExecutorService receiving, ExecutorService sending) implements AutoCloseable {
     private static final int FILLED_AT_A_TIME = 2;
@@ -28,7 +28,7 @@ public record NodeSeeds(ExecutorService receiving, ExecutorService sending) impl
                 Executors.newCachedThreadPool(DaemonThreads.numbered("raftlog-seeds-out")));
     }
 
-    /** Receives from the nodes in the metadata. */
+    /** Returns the means for replicas to receive seeds from the nodes that are registered in the metadata. */
     public PartitionReplica.Seeds from(LatestMetadata images, PeerRoutes routes, SeedSpace room) {
         return new PartitionReplica.Seeds(
                 new GrpcSeedSource(nodeId -> images.latest()

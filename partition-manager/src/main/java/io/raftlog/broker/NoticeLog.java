@@ -12,13 +12,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the notices of a node's status. This logger also writes to standard error. Each error code is logged once until it clears, because the numbers in the messages keep changing.
+ * Logs the notices of a node's status. This logger also writes to standard error. Each error code is logged once until
+ * it clears, because the numbers in the messages keep changing.
  *
  * <p>Confined to one thread.
  */
 final class NoticeLog {
     private static final Logger LOG = LoggerFactory.getLogger(NoticeLog.class);
-    /** A notice is logged at the second poll that sees it, because nodes that start together are briefly unreachable. */
+    /**
+     * A notice is logged at the second poll that sees it, because nodes that start together are briefly unreachable.
+     */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     private final Supplier<List<StatusNotice>> notices;

@@ -19,9 +19,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Connects to the Raft ports of all nodes, its own included, and warns of those that are unreachable although their node
- * runs. The causes are settings that fit this machine only, a changed address, and firewalls; without this check the
- * node would seem to be down.
+ * Connects to the Raft ports of all nodes, including this node's, and warns if a port is unreachable although its node
+ * is running. Typical causes are an address that only works locally, a changed address, and a firewall. Without this
+ * check, such a node would seem to be down.
  *
  * <p>Thread-safe; one thread checks.
  */
@@ -49,9 +49,9 @@ final class RaftPortCheck {
     /**
      * @param listen where this node listens
      * @param nodes the other nodes, with the addresses of their Raft ports
-     * @param admitted whether the cluster has accepted this node; before, a majority of the nodes may still be missing
-     * @param runs whether there are heartbeats of a node, which arrive through its client port
-     * @param probe why a Raft port is unreachable; empty if it is reachable
+     * @param admitted whether the cluster has accepted this node; until then, a majority of the nodes may still be down
+     * @param runs tests whether a node is running, judging by its heartbeats, which use its client port
+     * @param probe returns why a node's Raft port is unreachable; empty if it is reachable
      */
     RaftPortCheck(
             RaftMember self,

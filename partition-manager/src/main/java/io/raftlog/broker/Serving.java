@@ -72,7 +72,7 @@ import org.slf4j.LoggerFactory;
 record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, Optional<NodeAddress> kafkaAddress) {
     private static final Logger LOG = LoggerFactory.getLogger(Serving.class);
     private static final Duration READ_INDEX_TIMEOUT = Duration.ofSeconds(5);
-    /** Longer than an election usually takes. */
+    /** This timeout is longer than an election usually takes. */
     private static final Duration LEADER_WAIT_TIMEOUT = Duration.ofSeconds(1);
 
     /** Clients can connect when this returns. They get retriable errors until {@link #gate} is open. */
@@ -148,7 +148,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
         return new Serving(gate, readiness, address, kafkaAddress);
     }
 
-    /** What both the handlers and the listeners are built from. */
+    /** The dependencies that the handlers and the listeners share. */
     private record Shared(
             Api api,
             NodeReadiness readiness,
@@ -312,7 +312,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
         return new ReportedLeaders.Report(true, epochs);
     }
 
-    /** Differs between two starts of a node. */
+    /** Returns a random number that identifies this run of the node, so that other nodes can detect a restart. */
     private static long incarnation() {
         return ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
     }

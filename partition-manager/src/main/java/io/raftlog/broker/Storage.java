@@ -20,7 +20,7 @@ import java.util.function.Function;
  * <p>Thread-safe.
  *
  * @param halts why the node halted before
- * @param failStop halts the node when it can no longer keep its promises
+ * @param failStop halts the node after a fatal error
  */
 record Storage(
         DataDirectory directory,

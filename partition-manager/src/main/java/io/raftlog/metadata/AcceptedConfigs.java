@@ -20,7 +20,8 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kafka's topic settings that have no effect here. They are accepted with Kafka's ranges, because MirrorMaker and other tools copy them from Kafka topics. Only a value that requests a guarantee which raftlog does not give is refused.
+ * Kafka's topic settings that have no effect here. They are accepted with Kafka's ranges, because MirrorMaker and other
+ * tools copy them from Kafka topics. Only a value that requests a guarantee which raftlog does not give is refused.
  */
 final class AcceptedConfigs {
     private static final String FLUSHED = "every record is on disk before it is acknowledged";
@@ -104,8 +105,8 @@ final class AcceptedConfigs {
     }
 
     /**
-     * More than a quorum cannot be promised, because records are acknowledged without the other replicas. As in Kafka, a value above the
-     * replication factor means all replicas.
+     * Refuses a {@code min.insync.replicas} above the quorum size, because records are acknowledged without waiting for
+     * the other replicas. As in Kafka, a value above the replication factor means all replicas.
      */
     static Optional<Refusal> checkInSync(Map<String, String> configs, int replicationFactor) {
         String set = configs.get(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG);

@@ -15,7 +15,7 @@ import org.apache.kafka.common.config.TopicConfig;
 final class BatchConfigs {
     private static final String PRODUCER = "producer";
     private static final String UNCOMPRESSED = "uncompressed";
-    /** The largest array of a JVM. */
+    /** The maximum array size of a JVM, which in effect means no limit. */
     private static final int NO_RECORD_LIMIT = Integer.MAX_VALUE - 8;
 
     private BatchConfigs() {}

@@ -20,11 +20,11 @@ import java.util.stream.Collectors;
  *
  * <p>Immutable.
  *
- * @param states of the nodes that are not {@link NodeState#ACTIVE}
- * @param reassignments in the order of the requests
+ * @param states the states of the nodes that are not {@link NodeState#ACTIVE}
+ * @param reassignments the reassignments in progress, in the order in which they were requested
  * @param departed nodes that are to delete their replica of a partition, and have not yet reported that they did
- * @param blank nodes that got a replica of a new partition, and have not yet reported that it holds entries: only these
- *     may be found empty
+ * @param blank nodes that got a replica of a new partition, and have not yet reported that it holds entries; only such
+ *     a replica may be empty without having lost data
  * @param lostMetadata nodes whose replica of the metadata group is to be removed, each with the data directory in which
  *     it will be rebuilt
  * @param removed nodes that were removed from the cluster, each with its data directory
@@ -135,7 +135,10 @@ public record ClusterMembership(
             reassignments.remove(partition);
         }
 
-        /** Called with the new replicas: these must not be deleted, and only these can still be blank. */
+        /**
+         * Records the partition's new replica set. These nodes must not delete their replicas, and no other node's
+         * replica counts as blank any longer.
+         */
         void keepReplicas(PartitionId partition, List<Integer> nodeIds) {
             nodeIds.forEach(nodeId -> forget(departed, partition, nodeId));
             blank.getOrDefault(partition, Collections.emptySortedSet()).stream()
@@ -173,7 +176,7 @@ public record ClusterMembership(
          * The node's replica of the metadata group is lost. It must be removed from the group before a new one can be
          * added.
          *
-         * @param directoryId the data directory of the new one
+         * @param directoryId the data directory of the new replica
          */
         void loseMetadata(int nodeId, UUID directoryId) {
             lostMetadata.put(nodeId, directoryId);

@@ -30,7 +30,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/** Factories for the commands of the metadata group, which {@code metadata.proto} and {@code membership.proto} document. */
+/**
+ * Factories for the commands of the metadata group, which {@code metadata.proto} and {@code membership.proto} document.
+ */
 public final class Commands {
     /** The cluster level that introduced transactions. */
     public static final int TRANSACTIONS_LEVEL = 2;

@@ -11,7 +11,10 @@ public final class DidYouMean {
 
     private DidYouMean() {}
 
-    /** At most three of {@code known}, nearest first, none further than a third of the typed name's length. */
+    /**
+     * Returns at most three of the {@code known} names, nearest first. Their edit distance is at most a third of the
+     * typed name's length.
+     */
     public static List<String> closest(String typed, Collection<String> known) {
         // The cost is quadratic, and a longer text is not a mistyped name.
         if (typed.length() > Names.MAX_LENGTH) {

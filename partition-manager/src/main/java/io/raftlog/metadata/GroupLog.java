@@ -10,7 +10,8 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface GroupLog {
     /**
-     * Starts a new epoch, which fences all earlier ones, and returns the log at its start. Fails if this node is not the leader. The epoch may have started despite a failure, which is harmless.
+     * Starts a new epoch, which fences all earlier epochs, and returns the log as of that moment. Fails if this node is
+     * not the leader. The epoch may have started despite a failure, which is harmless.
      */
     CompletableFuture<GroupLogImage> open();
 

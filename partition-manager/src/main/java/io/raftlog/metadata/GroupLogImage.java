@@ -15,7 +15,7 @@ import java.util.List;
 public record GroupLogImage(long epoch, long endOffset, List<Kept> records) {
     public static final GroupLogImage EMPTY = new GroupLogImage(0, 0, List.of());
 
-    /** @param offset its offset in the log before compaction */
+    /** @param offset the record's offset in the log before compaction */
     public record Kept(long offset, GroupRecord record) {}
 
     /** The records in the order of their offsets. */

@@ -9,7 +9,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The log of consumer groups, compacted by key. Only the coordinator that opened it last may append, and only at the expected end offset. This fences older coordinators, and refuses appends that follow a lost one.
+ * The log of consumer groups, compacted by key. Only the coordinator that opened it last may append, and only at the
+ * expected end offset. This fences older coordinators, and refuses appends that follow a lost one.
  *
  * <p>Confined to the apply thread of the metadata group.
  */

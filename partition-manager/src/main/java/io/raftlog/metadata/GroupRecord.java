@@ -8,6 +8,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable: position and content of the buffers must not be changed.
  *
- * @param value null: a tombstone
+ * @param value null for a tombstone
  */
 public record GroupRecord(ByteBuffer key, @Nullable ByteBuffer value) {}

@@ -152,7 +152,7 @@ final class MembershipRules {
         boolean cancelledTooLate = step.phase() == Reassignment.Phase.ADDING
                 && inProgress.equals(Optional.of(step.in(Reassignment.Phase.REVERTING)));
         if (!inProgress.equals(Optional.of(step)) && !cancelledTooLate) {
-            return draft.done(); // A duplicate report.
+            return draft.done(); // The report is a duplicate.
         }
         switch (step.phase()) {
             case QUEUED -> {
@@ -252,7 +252,8 @@ final class MembershipRules {
     }
 
     /**
-     * Raises the version even if it has no effect. That is part of the replicated behaviour and must not change.
+     * This command raises the metadata version even if it has no effect. Versions are replicated state, so that must
+     * not change.
      */
     private Decision replicasBegun(ReplicasOfNode replicas) {
         draft.change(it -> it.markWritten(replicas.getNodeId(), PartitionIds.fromProto(replicas.getPartitionsList())));
@@ -262,7 +263,7 @@ final class MembershipRules {
     private Decision replaceMetadataReplica(DirectoryOfNode directory) {
         RegisteredNode node = draft.nodes().get(directory.getNodeId());
         if (node == null || !node.directoryId().equals(ByteStrings.uuid(directory.getDirectoryId()))) {
-            // The node's registration with that directory will mark the replica as lost.
+            // The directory is not registered yet. The replica is marked as lost when the node registers with it.
             return draft.done();
         }
         new RegistrationRules(draft).markMetadataLost(node);

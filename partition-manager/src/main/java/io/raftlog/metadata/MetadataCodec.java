@@ -43,7 +43,7 @@ public final class MetadataCodec {
         }
         Command.Builder builder = command.toBuilder();
         if (clusterLevel < 2 && command.hasRegisterNode()) {
-            // Level 1 nodes ignore this field. A change of it would not raise their metadata version.
+            // Level 1 nodes ignore this field, so a change of it would raise the metadata version only on newer nodes.
             builder.getRegisterNodeBuilder().clearReplicaLimit();
         }
         int minFormat = Format.METADATA_COMMAND.at(Math.max(1, minLevel));

@@ -20,10 +20,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The next metadata while a command is decided, so that later rules see the effect of earlier ones. The image that it
- * starts from does not change.
+ * A mutable copy of the metadata that is used while a command is decided, so that later rules see the effect of earlier
+ * rules. The image that the draft starts from does not change.
  *
- * <p>Each mutating method raises the version by one, even if it has no effect. Versions are replicated state, so this counting must not change.
+ * <p>Each mutating method raises the version by one, even if it has no effect. Versions are replicated state, so this
+ * counting must not change.
  *
  * <p>Confined to one decision.
  */
@@ -62,7 +63,7 @@ final class MetadataDraft {
         return Collections.unmodifiableNavigableMap(nodes);
     }
 
-    /** In the order of their names. */
+    /** The topics, in the order of their names. */
     Collection<RegisteredTopic> topics() {
         return Collections.unmodifiableCollection(topics.values());
     }
@@ -80,7 +81,7 @@ final class MetadataDraft {
         return membership;
     }
 
-    /** By partition; topics in the order of their names. */
+    /** The replica nodes of each partition, with the topics in the order of their names. */
     Map<PartitionId, List<Integer>> replicas() {
         Map<PartitionId, List<Integer>> all = replicas;
         if (all == null) {
@@ -110,13 +111,13 @@ final class MetadataDraft {
         version++;
     }
 
-    /** The content of the node's old data directory is lost, and its replicas with it. */
+    /** Registers the node with a new data directory. The replicas in its old directory are lost. */
     void replaceDirectory(RegisteredNode node) {
         nodes.put(node.nodeId(), node);
         change(it -> it.forgetReplicas(node.nodeId()));
     }
 
-    /** @param directoryId of the node's data directory, which can no longer be used */
+    /** @param directoryId the id of the node's data directory, which can no longer be used */
     void remove(int nodeId, UUID directoryId) {
         nodes.remove(nodeId);
         change(it -> it.remove(nodeId, directoryId));
@@ -145,7 +146,7 @@ final class MetadataDraft {
         change(it -> it.addBlank(larger, topic.partitions().size()));
     }
 
-    /** The id is never used again. */
+    /** Deletes a topic. Its id is never used again. */
     void delete(RegisteredTopic topic) {
         topics.remove(topic.name());
         deletedTopics.add(topic.id());

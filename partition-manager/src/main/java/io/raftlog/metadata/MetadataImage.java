@@ -72,7 +72,7 @@ public final class MetadataImage {
         return level;
     }
 
-    /** By node id. */
+    /** The registered nodes, by id. */
     public SortedMap<Integer, RegisteredNode> nodes() {
         return nodes;
     }
@@ -86,7 +86,7 @@ public final class MetadataImage {
         return membership;
     }
 
-    /** By name. */
+    /** The topics, by name. */
     public SortedMap<String, RegisteredTopic> topics() {
         return topics;
     }
@@ -106,7 +106,10 @@ public final class MetadataImage {
                 .orElseGet(partition::toString);
     }
 
-    /** Ids of deleted topics. Replicas may be deleted only for these. */
+    /**
+     * The ids of deleted topics. Nodes delete a topic's replicas only if its id is listed here, not merely because the
+     * topic is unknown.
+     */
     public Set<UUID> deletedTopics() {
         return deletedTopics;
     }

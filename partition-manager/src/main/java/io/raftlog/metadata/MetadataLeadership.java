@@ -10,7 +10,7 @@ public interface MetadataLeadership {
      */
     void ended();
 
-    /** For state machines without a group coordinator. */
+    /** Ignores leadership changes, for state machines without a group coordinator. */
     MetadataLeadership NONE = new MetadataLeadership() {
         @Override
         public void began(GroupLog groups) {}

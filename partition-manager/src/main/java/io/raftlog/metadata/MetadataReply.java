@@ -13,7 +13,7 @@ public sealed interface MetadataReply {
     /** The change is committed. Images of this version and later ones contain it. */
     record Done(long version) implements MetadataReply {}
 
-    /** @param end exclusive */
+    /** @param end the end of the block of ids, exclusive */
     record ProducerIds(long first, long end) implements MetadataReply {}
 
     /** @param offset the end offset of the group log */

@@ -22,7 +22,10 @@ final class MetadataSeed {
         this.members = members;
     }
 
-    /** Returns the received state if it includes the entry. Otherwise requests it, unless a request is in flight. */
+    /**
+     * Returns the received state if it includes the entry at {@code atLeastIndex}. Otherwise requests the state from
+     * the leader, unless a request is in flight.
+     */
     synchronized Optional<MetadataSnapshot> ready(int leaderId, long atLeastIndex) {
         if (received != null && received.applied().index() >= atLeastIndex) {
             return Optional.of(received);

@@ -23,7 +23,7 @@ record MetadataSnapshot(
         transactions = List.copyOf(transactions);
     }
 
-    /** Without transactions. */
+    /** Creates a snapshot without transactions. */
     MetadataSnapshot(EntryPosition applied, MetadataImage image, GroupLogImage groups) {
         this(applied, image, groups, List.of(), Map.of());
     }

@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
 
 /** Serializes snapshots of the metadata; see {@code metadata.proto}. */
 final class MetadataSnapshotCodec {
-    /** Indexed by the number that a snapshot stores. New phases are appended. */
+    /** A snapshot stores a phase as its index in this list, so new phases must be appended. */
     private static final List<Transaction.Phase> PHASES = List.of(
             Transaction.Phase.EMPTY,
             Transaction.Phase.ONGOING,

@@ -43,8 +43,7 @@ public final class MetadataSnapshotFile {
     /** Writes a snapshot that was received from another member, and marks it as a seed. */
     void writeSeed(MetadataSnapshot snapshot) throws IOException {
         // The marker is written first, so that the snapshot never exists without it. A marker only applies to a
-        // snapshot with the
-        // same position.
+        // snapshot with the same position.
         SeedMarker.write(disk, directory, snapshot.applied());
         write(snapshot);
     }

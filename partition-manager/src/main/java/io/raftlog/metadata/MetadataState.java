@@ -18,8 +18,8 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * The metadata of a cluster, the log of its consumer groups, and its transactions. Pure: no files, clock or randomness, so all replicas
- * that apply the same commands have equal state.
+ * The metadata of a cluster, the log of its consumer groups, and its transactions. Pure: no files, clock or randomness,
+ * so all replicas that apply the same commands have equal state.
  *
  * <p>Confined to the apply thread of the metadata group.
  */
@@ -62,7 +62,7 @@ public final class MetadataState {
         return image;
     }
 
-    /** The group log. Not part of the image, because it changes with every commit. */
+    /** The group log. It is not part of the image, because it changes with every offset commit. */
     GroupLogImage groupLog() {
         return groupLog.image();
     }

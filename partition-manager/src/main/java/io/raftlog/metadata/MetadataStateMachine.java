@@ -28,13 +28,14 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
     private @Nullable RaftGroupHandle group;
     private @Nullable GroupLog groupLog;
 
-    // Both guarded by this, and changed together: a snapshot must name the last entry that it includes.
+    // The next two fields are guarded by this object's lock and change together, because a snapshot must name the last
+    // entry that it includes.
     private MetadataState state;
     private @Nullable EntryPosition applied;
-    /** Received from another member, not installed yet; guarded by this. */
+    /** A snapshot that was received from another member and is not installed yet; guarded by {@code this}. */
     private @Nullable MetadataSnapshot received;
 
-    /** Without snapshots: the state is rebuilt from the Raft log. */
+    /** Creates a state machine without snapshots, whose state is rebuilt from the Raft log. */
     public MetadataStateMachine(LatestMetadata images) {
         this(images, null, null, Optional.empty(), MetadataLeadership.NONE);
     }
@@ -85,7 +86,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
         this.group = group;
         groupLog = new ReplicatedGroupLog(group, this::groupLogImage);
         if (restored.isPresent()) {
-            // The image comes first, so that a reader of a transaction also sees the cluster level that allows it.
+            // Publish the image first, so that a reader of a transaction also sees the cluster level that allows it.
             images.publish(state.image());
             images.publish(state.transactions());
         }

@@ -13,15 +13,15 @@ import java.util.List;
  * </pre>
  *
  * <p>The group's leader executes ADDING, REVERTING and REMOVING, and reports each when it is committed in the group.
- * The node whose replica is rebuilt executes WIPING. Every step is idempotent and may be reported twice, so a new leader
- * can continue at any point. Immutable.
+ * The node whose replica is rebuilt executes WIPING. Every step is idempotent and may be reported twice, so a new
+ * leader can continue at any point. Immutable.
  *
  * @param target the nodes that are to hold the partition in the end; the first is the preferred leader
  */
 public record Reassignment(PartitionId partition, List<Integer> target, int incoming, int outgoing, Phase phase) {
     /** The next step. */
     public enum Phase {
-        /** Waits: the number of concurrent copies is limited, to save bandwidth. */
+        /** The reassignment waits for its turn: the number of concurrent copies is limited, to save bandwidth. */
         QUEUED,
         /** The incoming node catches up as a listener, then replaces the outgoing one as a voter. */
         ADDING,

@@ -83,7 +83,7 @@ final class RebalancePlan {
         return false;
     }
 
-    /** Makes another replica of one partition the preferred leader, if its node leads at least two fewer. */
+    /** Changes the preferred leader of one partition to a replica whose node leads at least two fewer partitions. */
     private boolean evenOutLeaderships(List<PartitionId> movable) {
         for (PartitionId partition : movable) {
             List<Integer> current = placed(partition);

@@ -8,7 +8,7 @@ import java.util.UUID;
  *
  * <p>Immutable.
  *
- * @param directoryId of the data directory that holds its replicas
+ * @param directoryId the id of the data directory that holds the node's replicas
  * @param clientAddress where clients reach it
  * @param raftAddress where the other nodes reach it
  * @param maxReplicas how many replicas it can hold, as reported at its last start; 0 if unknown
@@ -23,7 +23,7 @@ public record RegisteredNode(
         String replicaLimit) {
     private static final int ASSUMED_MAX_REPLICAS = 1_000;
 
-    /** How many replicas may be placed on it. */
+    /** How many replicas may be placed on this node. */
     int capacity() {
         return maxReplicas == 0 ? ASSUMED_MAX_REPLICAS : maxReplicas;
     }

@@ -76,7 +76,8 @@ final class RegistrationRules {
     }
 
     /**
-     * The node has lost the data directory with its replicas. It is admitted once no Raft group relies on the old directory. Until then it must retry.
+     * Handles a node that has lost its data directory and the replicas in it. The node is admitted once no Raft group
+     * relies on the old directory, and must retry until then.
      */
     private Decision directoryReplaced(RegisteredNode node) {
         int nodeId = node.nodeId();
@@ -119,7 +120,9 @@ final class RegistrationRules {
         return retryLater(node.nodeId());
     }
 
-    /** The node must leave the metadata group before it can be added again. */
+    /**
+     * Marks the node's metadata replica as lost. The node must leave the metadata group before it can be added again.
+     */
     void markMetadataLost(RegisteredNode node) {
         if (!node.directoryId().equals(draft.membership().lostMetadata().get(node.nodeId()))) {
             draft.change(it -> it.loseMetadata(node.nodeId(), node.directoryId()));

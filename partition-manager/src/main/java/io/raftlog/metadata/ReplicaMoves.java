@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaMoves {
     /** The maximum number of reassignments that copy records from or to one node concurrently. */
     static final int MAX_COPIES_PER_NODE = 2;
-    /** The same limit for the whole cluster. */
+    /** The maximum number of reassignments that copy records concurrently in the whole cluster. */
     static final int MAX_COPIES = 4;
 
     private final MetadataDraft draft;
@@ -35,8 +35,8 @@ final class ReplicaMoves {
     }
 
     /**
-     * Queues the next replacement of a replica on the way to the target, or only changes the order if that is all.
-     * Target nodes that can no longer receive replicas are skipped: those replicas stay where they are.
+     * Queues the next replica replacement on the way to the target. If only the order of the replicas differs, reorders
+     * them. Target nodes that can no longer receive replicas are skipped: those replicas stay where they are.
      */
     void towards(PartitionId partition, List<Integer> target) {
         List<Integer> current = draft.replicas().getOrDefault(partition, List.of());
@@ -96,7 +96,9 @@ final class ReplicaMoves {
         return unplaceable;
     }
 
-    /** Completes the command with its consequences: queued moves start, and leaving nodes without replicas are removed. */
+    /**
+     * Completes the command with its consequences: queued moves start, and leaving nodes without replicas are removed.
+     */
     Decision settled() {
         settle();
         return draft.done();

@@ -15,8 +15,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Chooses the nodes of new partitions: among those with free capacity, the ones with the fewest replicas, in turn if
- * several have equally few. The preferred leader is the chosen node that is preferred leader of the fewest partitions.
+ * Chooses the nodes of new partitions. Among the nodes with free capacity it picks those with the fewest replicas,
+ * round-robin in a tie. Of the chosen nodes, the one that is the preferred leader of the fewest partitions becomes the
+ * preferred leader.
  *
  * <p>Deterministic: the same topics and nodes give the same choice. Confined to one decision.
  */

@@ -6,7 +6,8 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * How far the timestamps of records may be from the current time when they are appended, as in Kafka's settings of the same names (KIP-937). Retention uses these timestamps: a record with one far in the future would keep its segment
+ * How far the timestamps of records may be from the current time when they are appended, as in Kafka's settings of the
+ * same names (KIP-937). Retention uses these timestamps: a record with one far in the future would keep its segment
  * until then.
  *
  * <p>Immutable.

@@ -16,8 +16,9 @@ import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
- * The settings that a topic may have, under Kafka's names: the effective ones and the {@linkplain AcceptedConfigs ignored ones}. They are defined here and not taken from Kafka's jar, because all replicas of the metadata must decide
- * alike whichever jar they have.
+ * The settings that a topic may have, under Kafka's names: the effective ones and the
+ * {@linkplain AcceptedConfigs ignored ones}. They are defined here and not taken from Kafka's jar, because all replicas
+ * of the metadata must decide alike whichever jar they have.
  */
 public final class TopicConfigs {
     /** The values of {@code cleanup.policy}; both can be set. */
@@ -27,7 +28,9 @@ public final class TopicConfigs {
 
     private static final String CREATE_TIME = "CreateTime";
     private static final String LOG_APPEND_TIME = "LogAppendTime";
-    /** The longest string of Kafka's protocol. A longer value would fail each DescribeConfigs that includes its topic. */
+    /**
+     * The longest string of Kafka's protocol. A longer value would fail each DescribeConfigs that includes its topic.
+     */
     private static final int MAX_VALUE_BYTES = Short.MAX_VALUE;
 
     private static final int MIB = 1024 * 1024;
@@ -224,7 +227,8 @@ public final class TopicConfigs {
     }
 
     /**
-     * The effective settings of a topic: its own, then the node's defaults, then the built-in ones. Ignored settings are left out.
+     * The effective settings of a topic: its own, then the node's defaults, then the built-in ones. Ignored settings
+     * are left out.
      */
     public static SortedMap<String, String> effective(
             Map<String, String> set, int replicationFactor, Map<String, String> nodeDefaults) {
@@ -233,7 +237,7 @@ public final class TopicConfigs {
                 .configKeys()
                 .forEach((name, key) -> effective.put(name, ConfigDef.convertToString(key.defaultValue, key.type)));
         effective.putAll(nodeDefaults);
-        // Kafka allows spaces around a value. Clients parse the effective ones.
+        // Kafka allows spaces around a value. They are trimmed here, because clients parse the effective values.
         set.forEach((key, value) -> effective.put(key, value.trim()));
         effective.keySet().removeAll(AcceptedConfigs.WITHOUT_EFFECT);
         effective.put(

@@ -103,7 +103,7 @@ final class TopicDecisions {
             return draft.refused(TopicRules.unknownTopicId(topicId));
         }
         draft.delete(topic);
-        // Reassignments that waited for those of this topic can start.
+        // Reassignments that were queued behind this topic's reassignments can start now.
         return new ReplicaMoves(draft).settled();
     }
 

@@ -51,9 +51,10 @@ public final class TopicRules {
     }
 
     /**
-     * Maps the replication factor that a Kafka client requests to an odd one. An even number tolerates no more failures than the odd
-     * one below it, and with two replicas each lost node would stop the topic. So 2 and 4 are rounded up where there are
-     * enough nodes. Where there are not, 2 becomes 1: it is the default of many tools.
+     * Maps the replication factor that a Kafka client requests to an odd number. An even number tolerates no more
+     * failures than the odd number below it, and with two replicas the loss of either node would stop the topic. So 2
+     * and 4 are rounded up if there are enough nodes. Otherwise 2 becomes 1 instead of being refused, because 2 is the
+     * default of many tools.
      */
     public static int oddReplicationFactor(int requested, int nodes) {
         if ((requested == 2 || requested == 4) && nodes > requested) {

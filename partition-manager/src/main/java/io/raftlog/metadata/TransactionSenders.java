@@ -5,15 +5,16 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Deduplicates transaction commands by sender and sequence number. A command without a reply is proposed again, and its first copy may arrive after the producer has begun its next transaction.
+ * Deduplicates transaction commands by sender and sequence number. A command without a reply is proposed again, and its
+ * first copy may arrive after the producer has begun its next transaction.
  *
  * <p>Confined to the apply thread of the metadata group.
  */
 final class TransactionSenders {
-    /** Each start of a node is a new sender. */
+    /** The number of senders that are remembered. A node is a new sender after each restart. */
     private static final int MAX_SENDERS = 50;
 
-    /** The highest number of each sender, the least recently seen sender first. */
+    /** The highest sequence number of each sender, the least recently seen sender first. */
     private final Map<Long, Long> last;
 
     TransactionSenders(Map<Long, Long> last) {

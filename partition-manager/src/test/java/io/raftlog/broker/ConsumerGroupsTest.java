@@ -97,7 +97,7 @@ class ConsumerGroupsTest {
         group.member("newcomer", "", "told").join();
 
         assertThat(changed).succeedsWithin(TestCluster.TIMEOUT).isEqualTo(true);
-        // The notification was not caused by the removal of the member.
+        // The owner is still a member, so the notification was not caused by its removal from the group.
         owner.heartbeat();
         assertThat(owner.owned()).hasSize(2);
     }
@@ -322,7 +322,7 @@ class ConsumerGroupsTest {
         assertThat(offset(group, before.iterator().next())).isEqualTo(3);
     }
 
-    /** Three records in each partition. */
+    /** Creates a topic with three records in each partition, and returns its id. */
     private static ByteString createWithRecords(String topic, int partitions) {
         ByteString id = nodes.createStable(topic, partitions, Map.of());
         for (int partition = 0; partition < partitions; partition++) {
@@ -337,7 +337,7 @@ class ConsumerGroupsTest {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** 0 if there is none. */
+    /** Returns the error code of the response, or 0 if there is no error. */
     private static int error(CommitOffsetsResponse response) {
         return response.hasError()
                 ? response.getError().getCode()

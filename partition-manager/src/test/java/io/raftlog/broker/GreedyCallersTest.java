@@ -52,7 +52,10 @@ class GreedyCallersTest extends AttackedNode {
     private static final byte[] PREAMBLE = "RLRAFT\0\1".getBytes(US_ASCII);
     private static final int FLOOD = 1_000_000;
     private static final int MANY_STREAMS = 1_500;
-    /** Less than a stream may have unread at the node, and more than half of that, at which the node requests more. */
+    /**
+     * Less than the node's flow-control window for a stream, but more than half of it, which is the point at which the
+     * node sends a window update.
+     */
     private static final int UNREAD_BYTES = 900_000;
     /** The HTTP/2 error code REFUSED_STREAM. */
     private static final int REFUSED_STREAM = 7;
@@ -243,7 +246,7 @@ class GreedyCallersTest extends AttackedNode {
                     .setMemberEpoch(7)
                     .build());
         }
-        // The node first updates its own metadata, so a few requests have many names each.
+        // An unknown name makes the node refresh its metadata first, so send few requests with many names each.
         var names = GetMetadataRequest.newBuilder();
         var fetch = FetchRequest.newBuilder().setMaxBytes(1 << 20);
         var list = ListOffsetsRequest.newBuilder();

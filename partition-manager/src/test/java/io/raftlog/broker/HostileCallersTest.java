@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 @Slow("thousands of malicious calls")
 class HostileCallersTest extends AttackedNode {
     private static final byte[] SETTINGS = RawHttp2.frame(0, 4, 0, 0, new byte[0]);
-    /** More than the node accepts from one address. */
+    /** More connections than the node accepts from one address. */
     private static final int MANY_CONNECTIONS = 1_100;
 
     @Test
@@ -153,7 +153,7 @@ class HostileCallersTest extends AttackedNode {
             Socket last = sockets.get(sockets.size() - 1);
             last.setSoTimeout(10_000);
 
-            // The node's first message would be its HTTP/2 settings.
+            // If the node had accepted the connection, it would have sent its HTTP/2 settings.
             assertThat(last.getInputStream().read()).isEqualTo(-1);
             assertThatAClientWorks();
         } finally {

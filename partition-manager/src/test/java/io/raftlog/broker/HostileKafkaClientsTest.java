@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Clients that send invalid data to a real node's Kafka port, or too much, or half of it, while another works with it. */
+/**
+ * Clients send invalid, oversized or incomplete data to a real node's Kafka port, while another client uses the node.
+ */
 @Slow("thousands of malicious connections")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class HostileKafkaClientsTest extends AttackedNode {
@@ -33,7 +35,7 @@ class HostileKafkaClientsTest extends AttackedNode {
         return new RawKafkaClient(cluster().node(1).kafkaAddress().orElseThrow());
     }
 
-    /** Runs first, because the node does not log a kind of fault again that another test has just caused. */
+    /** This test runs first, because the node would not log a kind of fault again that another test had just caused. */
     @Order(1)
     @Test
     void garbageClosesItsConnectionAndEachKindIsLoggedOnceWithItsHost() throws Exception {

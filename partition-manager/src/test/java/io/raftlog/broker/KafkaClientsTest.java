@@ -65,7 +65,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Kafka's own Java client with nodes of which one has no replica of a topic. */
+/** Kafka's own Java client against four nodes, so that some node has no replica of a given partition. */
 @Slow("four nodes, and clients that wait for their groups")
 class KafkaClientsTest {
     private static final int NODES = 4;
@@ -165,7 +165,7 @@ class KafkaClientsTest {
         }
     }
 
-    /** As Kafka Streams, Connect and MirrorMaker create theirs. */
+    /** Topics are created with the settings that Kafka Streams, Connect and MirrorMaker use. */
     @Test
     void createTopicsAcceptsTheSettingsOfKafkasToolsAndDescribesTheResult() throws Exception {
         Map<String, String> ofStreams =

@@ -124,7 +124,7 @@ class KafkaProtocolTest {
                 .add(new CreatableTopic().setName("led").setNumPartitions(10).setReplicationFactor((short) 1));
         try (RawKafkaClient client = connect()) {
             client.call(ApiKeys.CREATE_TOPICS, (short) 7, created);
-            // All topics: such a response does not wait for leaders.
+            // Request all topics, because the node does not wait for leaders before it answers such a request.
             var metadata = (MetadataResponse)
                     client.call(ApiKeys.METADATA, (short) 12, new MetadataRequestData().setTopics(null));
 
@@ -157,7 +157,7 @@ class KafkaProtocolTest {
         }
     }
 
-    /** Together the batches are more than a partition replicates at a time, and more than a connection may have in flight. */
+    /** Together the batches exceed both the partition's and the connection's limit of bytes in flight. */
     @Test
     void aProducerThatRunsAheadIsSlowedDownAndItsBatchesKeepTheirOrder() throws Exception {
         short produce = 12;

@@ -40,11 +40,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Misbehaving producers, in both versions of the transaction protocol. Each gets Kafka's error code, and none blocks read_committed consumers.
+ * Misbehaving producers, in both versions of the transaction protocol. Each gets Kafka's error code, and none blocks
+ * read_committed consumers.
  */
 @Slow("transactions wait for their timeouts")
 class KafkaTransactionErrorsTest {
-    /** The default of Flink's sink, and the default maximum of a node. */
+    /** The default transaction timeout of Flink's sink, which is also a node's default maximum. */
     private static final int MAX_TIMEOUT_MS = 3_600_000;
 
     private static TestCluster nodes;
@@ -220,7 +221,7 @@ class KafkaTransactionErrorsTest {
         }
     }
 
-    /** kafkajs keeps its sequence, and fails for good after any error that it does not retry. */
+    /** kafkajs does not reset its sequence number, and fails permanently after any error that it does not retry. */
     @Test
     void aProducerContinuesInARecreatedTopic() throws Exception {
         String topic = create("again");

@@ -71,7 +71,7 @@ class KafkaTransactionsTest {
                         committed.add(value);
                     }
                 }
-                // An abort would leave out what was not sent yet.
+                // Flush first, because an abort would drop the records that were not sent yet.
                 producer.flush();
                 if (commits) {
                     producer.commitTransaction();
@@ -184,7 +184,7 @@ class KafkaTransactionsTest {
             producer.commitTransaction();
         }
 
-        // Each attempt stops in the middle of the input; every other one is aborted.
+        // Each attempt copies only a part of the input, and every second attempt is aborted.
         List<String> expected =
                 IntStream.range(0, 60).mapToObj(i -> "invoice for order " + i).toList();
         int copied = 0;

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /** The files of a node in a test cluster, and ways to damage them. */
 record NodeFiles(Path root) {
-    /** After the header of the first batch, which has 61 bytes. */
+    /** A position in the first record: it is just after the header of the first batch, which has 61 bytes. */
     private static final long IN_FIRST_RECORD = 66;
 
     private static final Pattern FIRST_ENTRY = Pattern.compile("log_(?:inprogress_)?(\\d+).*");

@@ -127,7 +127,7 @@ class RebuiltReplicasTest {
 
         awaitRebuilt();
         assertVotesAndHasAllRecords();
-        // It votes in the metadata group as well.
+        // The rebuilt node votes in the metadata group as well.
         awaitRebuilt();
         nodes.stop(2);
         nodes.create("later", 1, 1, Map.of());
@@ -176,7 +176,7 @@ class RebuiltReplicasTest {
     }
 
     private void assertVotesAndHasAllRecords() throws Exception {
-        // With one of the others stopped, nothing is committed without it.
+        // With one of the other nodes stopped, nothing is committed without the rebuilt replica.
         nodes.stop(1);
         produce(1);
         assertThat(nodes.readAll(orders)).containsExactlyElementsOf(acknowledged);

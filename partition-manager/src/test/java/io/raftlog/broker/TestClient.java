@@ -107,7 +107,9 @@ final class TestClient implements AutoCloseable {
                 .build();
     }
 
-    /** All records have the same, current timestamp. Retention would delete old ones. */
+    /**
+     * Builds a batch whose records all have the current time, because retention would delete records with old times.
+     */
     static ByteBuffer batch(long producerId, int baseSequence, String... values) {
         RecordBatchBuilder builder = new RecordBatchBuilder(CompressionCodec.NONE, 1 << 20);
         long nowMs = System.currentTimeMillis();

@@ -78,7 +78,7 @@ final class TestCluster implements AutoCloseable {
     private static final AtomicLong NEXT_PORT =
             new AtomicLong(ProcessHandle.current().pid() * 500);
 
-    /** Far above the ids that a cluster allocates. */
+    /** These producer ids are far above the ids that a cluster allocates. */
     private final AtomicLong nextProducerId = new AtomicLong(1L << 32);
 
     private final Path folder;
@@ -161,8 +161,9 @@ final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * Waits until a single request can be relied on: all running nodes are ready, have the same metadata and know the same leaders and brokers, no replica is moving, and each partition is led by its preferred leader if that node is running.
-     * Every Raft group must have a quorum.
+     * Waits until a request needs no retry: all running nodes are ready, have the same metadata and know the same
+     * leaders and brokers, no replica is moving, and each partition is led by its preferred leader if that node is
+     * running. Every Raft group must have a quorum.
      */
     void awaitStable() {
         eventually().untilAsserted(() -> {
@@ -255,7 +256,7 @@ final class TestCluster implements AutoCloseable {
                         .mapToObj(id -> id + "@127.0.0.1:" + raftPort(id))
                         .collect(Collectors.joining(",")));
         settings.put("election.timeout.ms", "700");
-        // A stopped node is detected by its closed port, so this only guards against false suspicions.
+        // A long timeout avoids false suspicions. A stopped node is still detected quickly, by its closed port.
         settings.put("peer.silence.ms", "3000");
         settings.put("segment.bytes", "1048576");
         // These are so small that every test takes checkpoints and purges Raft logs.
@@ -340,7 +341,7 @@ final class TestCluster implements AutoCloseable {
         return nextProducerId.getAndIncrement();
     }
 
-    /** Retries until a leader accepts the batch. It needs a producer id, or a retry could duplicate it. */
+    /** Retries until a leader accepts the batch. The batch needs a producer id, or a retry could duplicate it. */
     ProduceResponse produce(PartitionId id, ByteBuffer batch) {
         return eventually()
                 .until(() -> client(leaderOf(id)).produce(id, batch.duplicate()), response -> !response.hasError());

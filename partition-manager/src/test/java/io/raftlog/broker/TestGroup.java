@@ -220,7 +220,7 @@ final class TestGroup {
                     .getNews();
         }
 
-        /** Partition numbers. */
+        /** The numbers of the partitions that this member owns. */
         Set<Integer> owned() {
             return owned.stream().map(PartitionId::getPartition).collect(Collectors.toCollection(TreeSet::new));
         }

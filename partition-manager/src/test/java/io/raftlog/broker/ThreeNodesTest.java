@@ -112,7 +112,7 @@ class ThreeNodesTest {
         PartitionId id = nodes.createPartition("largest", Map.of("max.message.bytes", "" + RecordBatch.MAX_BYTES));
         nodes.append(id, "a");
         TestClient leader = nodes.client(nodes.leaderOf(id));
-        // The batch header, and the overhead of a record.
+        // Subtract the batch header and the 13 bytes of overhead of a record.
         String value = "x".repeat(RecordBatch.MAX_BYTES - RecordBatch.HEADER_BYTES - 13);
         ByteBuffer largest = TestClient.batch(5, 0, value);
         assertThat(largest.remaining()).isEqualTo(RecordBatch.MAX_BYTES);

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that has its partitions and votes in their groups, but cannot register, so that it is not ready. */
+/** A node that holds partition replicas and votes in their groups, but is not ready because it cannot register. */
 @Slow("stops and starts nodes, and waits for elections")
 class UnreadyNodeTest {
     private static final int WRITES = 50;

@@ -28,7 +28,7 @@ class ClusterMembershipProperties {
     private static final int NODES = 6;
     private static final int STEPS = 40;
 
-    /** The metadata, the actual members of each Raft group, and the source of random numbers. */
+    /** The metadata of one try, and its source of random numbers. */
     private static final class World {
         final MetadataFixture metadata = new MetadataFixture().nodes(4);
         final Random random;

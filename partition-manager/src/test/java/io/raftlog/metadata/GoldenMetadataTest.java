@@ -23,11 +23,11 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /**
- * What nodes have written at each cluster level, in {@code golden-metadata.txt}: level, name, bytes. It must be readable
- * forever, and a node writes exactly that as long as the cluster is at that level.
+ * {@code golden-metadata.txt} holds what nodes have written at each cluster level, as level, name and bytes. These
+ * bytes must stay readable forever, and a node must write exactly these bytes while the cluster is at that level.
  *
- * <p>Level 1 is closed, level 2 is open until the first release. A new kind of command, or a new field of an old one,
- * belongs to the level after the last closed one: see CONTRIBUTING.md.
+ * <p>Level 1 is frozen, and level 2 may change until the first release. A new kind of command, or a new field of an old
+ * command, belongs to the level after the last frozen level: see CONTRIBUTING.md.
  */
 class GoldenMetadataTest {
     private static final PartitionId PARTITION = new PartitionId(MetadataFixture.topicId(7), 3);

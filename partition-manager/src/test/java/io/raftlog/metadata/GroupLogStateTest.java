@@ -94,7 +94,7 @@ class GroupLogStateTest {
         return apply(Commands.appendGroupRecords(epoch, base, List.of(records)));
     }
 
-    /** Null if it was accepted. */
+    /** Applies the command. Returns the error code, or null if the command was accepted. */
     private @Nullable ErrorCode apply(Command command) {
         return state.apply(command) instanceof MetadataReply.Refused refused
                 ? refused.refusal().code()

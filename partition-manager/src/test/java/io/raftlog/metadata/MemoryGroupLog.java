@@ -42,7 +42,7 @@ public final class MemoryGroupLog {
         return ((MetadataReply.Transactions) reply).replies().get(0);
     }
 
-    /** The id differs from that of an earlier topic with the same name. */
+    /** Creates a topic. Its id differs from that of any earlier topic with the same name. */
     public PartitionId createTopic(String name, int partitions) {
         int before = images.latest().deletedTopics().size();
         UUID id = PartitionId.toTopicId(UUID.nameUUIDFromBytes((name + "/" + before).getBytes(UTF_8)));

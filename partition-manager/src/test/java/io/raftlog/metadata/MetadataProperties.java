@@ -162,7 +162,7 @@ class MetadataProperties {
         }
     }
 
-    /** Few names, ids and nodes, so that commands affect each other. Most histories begin with nodes. */
+    /** Uses few names, ids and nodes, so that commands affect each other. Most histories begin by registering nodes. */
     @Provide
     Arbitrary<List<Command>> commands() {
         Arbitrary<UUID> topicIds = Arbitraries.longs().between(1, 6).map(MetadataFixture::topicId);

@@ -346,8 +346,8 @@ class MetadataStateTest {
     }
 
     /**
-     * A creation blocks all other commands. With a copy of the membership for each partition the cost would be
-     * quadratic.
+     * Creating a topic blocks all other commands, so it must be cheap. Copying the membership for each partition would
+     * make the cost quadratic.
      */
     @Test
     void aTopicOfTenTimesAsManyPartitionsCostsAboutTenTimesAsMuch() {

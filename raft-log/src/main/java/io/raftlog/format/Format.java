@@ -12,7 +12,7 @@ import java.util.Locale;
 public enum Format {
     /** A command in the Raft log of the metadata group, see {@code metadata.proto}. */
     METADATA_COMMAND(2, 4),
-    /** A snapshot of the metadata, as a file and for another node. */
+    /** A snapshot of the metadata, both as a file and as sent to another node. */
     METADATA_SNAPSHOT(4, 5),
     /** A command in the Raft log of a partition. */
     PARTITION_COMMAND(1, 2),
@@ -28,7 +28,9 @@ public enum Format {
     @SuppressWarnings("ImmutableEnumChecker") // List.of returns an immutable list.
     private final List<Integer> byLevel;
 
-    /** @param byLevel from level 1 on; the last one also holds for the levels after it */
+    /**
+     * @param byLevel the format's version at each level, from level 1 on; the last version also holds for later levels
+     */
     Format(Integer... byLevel) {
         this.byLevel = List.of(byLevel);
     }

@@ -29,7 +29,7 @@ public record AbortedTransaction(long producerId, long firstOffset, long lastOff
                         batch.producerId(), marker.firstOffset(), batch.baseOffset(), marker.lastStableOffset()));
     }
 
-    /** Whether it has records in a range of offsets, or its marker is there. */
+    /** Whether the offsets from this transaction's first record to its marker overlap the range {@code [from, to)}. */
     boolean overlaps(long from, long to) {
         return lastOffset >= from && firstOffset < to;
     }

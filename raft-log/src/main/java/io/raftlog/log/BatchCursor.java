@@ -12,16 +12,16 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates over the batches of a segment file. It reads only headers, through a small window, unless {@link #batch} is
- * called.
+ * Iterates over the batches of a segment file. It reads only headers, through a small read buffer (the window), unless
+ * {@link #batch} is called.
  *
  * <p>Confined to one thread.
  */
 public final class BatchCursor {
-    /** Window for a few steps from header to header. */
+    /** The size of the read buffer when only a few batch headers are read. */
     static final int STEP_WINDOW_BYTES = 4 * 1024;
 
-    /** Window for reading all bytes of the batches. */
+    /** The size of the read buffer when whole batches are read. */
     static final int SCAN_WINDOW_BYTES = 512 * 1024;
 
     private final DiskFile file;
@@ -154,7 +154,7 @@ public final class BatchCursor {
         }
     }
 
-    /** Reads these bytes into the window, unless they are there, and returns their position in it. */
+    /** Loads a byte range of the file into the window if necessary, and returns the range's position in the window. */
     private int inWindow(int from, int length) throws IOException {
         if (from < windowPosition || from + length > windowPosition + window.limit()) {
             if (length > window.capacity()) {

@@ -7,7 +7,7 @@ import java.util.List;
  * Contiguous batches that one append writes into one segment file.
  *
  * @param spans the batches; contiguous
- * @param bytes their bytes, in buffers that need not match the batches
+ * @param bytes the bytes of the batches; buffer boundaries need not be batch boundaries
  * @param endOffset offset after the last batch
  */
 record BatchRun(List<BatchSpan> spans, List<ByteBuffer> bytes, int sizeBytes, long endOffset) {

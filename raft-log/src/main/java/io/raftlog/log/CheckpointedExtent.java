@@ -1,7 +1,7 @@
 package io.raftlog.log;
 
 /**
- * What a checkpoint says about a log before the log is opened.
+ * The range of offsets that a log must hold according to its checkpoint. Recovery checks the log against this range.
  *
  * <p>Immutable.
  *
@@ -9,7 +9,7 @@ package io.raftlog.log;
  * @param endOffset exclusive; everything below it was forced to disk
  */
 public record CheckpointedExtent(long startOffset, long endOffset) {
-    /** There is no checkpoint. */
+    /** The extent of a log that has no checkpoint. */
     public static final CheckpointedExtent NONE = new CheckpointedExtent(0, 0);
 
     public CheckpointedExtent {

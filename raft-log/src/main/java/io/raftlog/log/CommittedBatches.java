@@ -3,9 +3,9 @@ package io.raftlog.log;
 import java.util.List;
 
 /**
- * Batches below the last stable offset, and what a reader of committed records needs to skip some of them.
+ * Batches below the last stable offset, with the aborted transactions that a read-committed consumer must skip.
  *
- * @param aborted in the order of their markers
+ * @param aborted the aborted transactions, in the order of their markers
  */
 public record CommittedBatches(StoredBatches batches, List<AbortedTransaction> aborted) {
     public static final CommittedBatches NONE = new CommittedBatches(StoredBatches.NONE, List.of());

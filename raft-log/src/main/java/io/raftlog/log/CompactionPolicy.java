@@ -18,8 +18,8 @@ public record CompactionPolicy(long deleteRetentionMs, long minLagMs, long maxLa
      * What to compact.
      *
      * @param endOffset base offset of the first segment that must not be changed
-     * @param dirtyRatio share of the bytes below it that are not compacted yet
-     * @param overdue whether a record is older than the maximum lag: such logs go first
+     * @param dirtyRatio share of the bytes below {@code endOffset} that are not compacted yet
+     * @param overdue whether a record is older than the maximum lag: such logs are compacted first
      * @param due whether to compact now
      */
     public record Work(long endOffset, long deleteRetentionMs, double dirtyRatio, boolean overdue, boolean due) {}
@@ -37,7 +37,8 @@ public record CompactionPolicy(long deleteRetentionMs, long minLagMs, long maxLa
     }
 
     /**
-     * What to compact now; empty if no segment that may be changed has anything new.
+     * Returns the pending compaction work; empty if no cleanable segment has uncompacted records and no tombstone is
+     * due for removal.
      *
      * @param segments all segments of the log, in order
      * @param progress how far earlier compactions got

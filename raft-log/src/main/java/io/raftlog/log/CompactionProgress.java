@@ -7,8 +7,8 @@ package io.raftlog.log;
  *
  * @param firstDirtyOffset first offset not compacted yet; below it each key has only its newest record, and only
  *     tombstones are left to remove
- * @param earliestDeleteHorizonMs when the first tombstone below it may be dropped; {@link #NO_TOMBSTONE} if there is
- *     none
+ * @param earliestDeleteHorizonMs the earliest time at which a tombstone in the compacted range may be dropped;
+ *     {@link #NO_TOMBSTONE} if that range has no tombstone
  */
 public record CompactionProgress(long firstDirtyOffset, long earliestDeleteHorizonMs) {
     public static final long NO_TOMBSTONE = Long.MAX_VALUE;

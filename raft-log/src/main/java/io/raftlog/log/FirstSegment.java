@@ -9,11 +9,11 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The file with the base offset of a log's first segment. If any other segment is missing, its neighbours show that; a
- * missing first segment shows only here.
+ * The file that stores the base offset of a log's first segment. Recovery needs it to detect the loss of the first
+ * segment, which leaves no gap between the remaining segments.
  *
- * <p>It is written before segments are deleted. So after a crash the log may begin before the offset in this file, but
- * never after it. A log without this file gets one when it is opened.
+ * <p>The file is written before segments are deleted. So after a crash the log may begin before the offset in this
+ * file, but never after it. A log without this file gets one when it is opened.
  *
  * <p>One writer at a time.
  */
@@ -30,12 +30,15 @@ final class FirstSegment {
         this.file = new ChecksummedFile(disk, directory.resolve(NAME), MAGIC, VERSION);
     }
 
-    /** Durable when this returns, and so are all earlier changes to the directory. */
+    /** Stores the base offset. When this returns, the file and all earlier changes to the directory are durable. */
     void write(long baseOffset) throws IOException {
         file.write(ByteBuffer.allocate(Long.BYTES).putLong(baseOffset).flip());
     }
 
-    /** Empty if there is no readable file. The first segment is not checked then. */
+    /**
+     * Returns the stored base offset; empty if the file is missing or damaged. Recovery then cannot detect a lost first
+     * segment.
+     */
     Optional<Long> read() throws IOException {
         try {
             return file.read()

@@ -46,7 +46,7 @@ final class LogAccess {
         exclusively(maintenanceLock, () -> change(work));
     }
 
-    /** Waits for both locks, then runs this as the last change. Does nothing if the log is closed. */
+    /** Waits for both locks, then runs {@code last} as the log's final change. Does nothing if the log is closed. */
     void close(Work last) throws IOException {
         writeLock.lock();
         maintenanceLock.lock();

@@ -22,8 +22,8 @@ public record LogPolicy(
     }
 
     /**
-     * Largest age of the active segment's first record. Only sealed segments are compacted, so the compaction lag
-     * limits it.
+     * The age of its first record at which the active segment is sealed. It is capped by the maximum compaction lag,
+     * because only sealed segments are compacted.
      */
     public long maxSegmentAgeMs() {
         return Math.min(segmentMs, compaction.map(CompactionPolicy::maxLagMs).orElse(Long.MAX_VALUE));
@@ -37,7 +37,10 @@ public record LogPolicy(
                         || !isPlausible(active.firstTimestamp(), nowMs));
     }
 
-    /** A segment whose first timestamp lies far in the future would never be old enough. */
+    /**
+     * False for a timestamp far in the future. A segment that begins with such a timestamp is rolled at once, because
+     * it would not reach the maximum age in time.
+     */
     private boolean isPlausible(long timestamp, long nowMs) {
         return retention.map(policy -> policy.isPlausible(timestamp, nowMs)).orElse(true);
     }

@@ -19,7 +19,10 @@ import java.util.function.Supplier;
  * <p>Thread-safe.
  */
 final class LogReader {
-    /** Bounds the work of one read. Compaction leaves at most one empty batch in a row for each segment. */
+    /**
+     * The most empty batches that one read skips, which bounds its work. Compaction merges adjacent empty batches
+     * within a segment, so long runs of them are rare.
+     */
     private static final int MAX_LEADING_EMPTY_BATCHES = 10_000;
 
     private final Disk disk;
@@ -77,7 +80,7 @@ final class LogReader {
         List<AbortedTransaction> range(LogView snapshot, Segment.Range range, int limit) throws IOException;
     }
 
-    /** @param gaps the empty batches before the range */
+    /** @param gaps the bytes of the empty batches that precede {@code range} */
     private record Found(ByteBuffer gaps, Segment.Range range, List<AbortedTransaction> aborted) {}
 
     private CommittedBatches find(long offset, long endOffset, int maxBytes, AbortedIn abortedIn) throws IOException {
@@ -105,8 +108,8 @@ final class LogReader {
     }
 
     /**
-     * Skips empty batches, also across segments. Some clients do not advance on a response without records, and would
-     * fetch the same offset forever.
+     * Reads past leading empty batches, even across segments, until it reaches a batch with records. Some clients do
+     * not advance on a response without records, and would fetch the same offset forever.
      */
     private static Found find(LogView snapshot, long offset, long end, int maxBytes, AbortedIn abortedIn)
             throws IOException {

@@ -33,7 +33,7 @@ final class LogRecovery {
     private long endOffset;
     private @Nullable TailCut tailCut;
 
-    /** @param known batches below its end offset are not checked again */
+    /** @param known the checkpointed range; batches below its end offset are durable and are not checked again */
     LogRecovery(Disk disk, Path directory, LogSettings settings, CheckpointedExtent known) {
         this.disk = disk;
         this.directory = directory;
@@ -99,7 +99,7 @@ final class LogRecovery {
         return new Segment(files, disk.create(files.log()), indexes, 0);
     }
 
-    /** Finishes replacing segments by cleaned ones that were complete when the process stopped. */
+    /** Completes the segment swaps of compaction that a crash interrupted; see {@link SegmentSwap}. */
     private void finishSwaps() throws IOException {
         List<String> names = disk.list(directory);
         for (String name : names) {

@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * A snapshot of a partition log: which segments a reader may use, and how far.
  *
- * <p>Immutable, but the segments in it are live.
+ * <p>Immutable, but the {@link Segment} objects that it refers to may change.
  *
  * @param segments in order, the last one active; never empty
  * @param activeBytes how many bytes of the active segment are valid

@@ -16,8 +16,8 @@ final class OffsetIndex {
 
     private final long baseOffset;
 
-    // Pairs of relative last offset and position. Readers read the count before the table, so that the table has at
-    // least that many entries.
+    // Pairs of relative last offset and position. Readers must read count before table: the table that they then see
+    // has at least count entries.
     private volatile int[] table;
     private volatile int count;
 

@@ -14,10 +14,10 @@ import java.util.function.UnaryOperator;
 /**
  * A partition's records on disk: record batches in segment files with sparse indexes.
  *
- * <p>Two threads may change it at the same time: the writer changes the end ({@link #append}, {@link #flush}, {@link
- * #truncateTo}), and maintenance changes committed segments ({@link #roll}, {@link #deleteBefore}, compaction). All
- * other methods are thread-safe. After an I/O failure of either, all changes fail, because what is on disk is unknown
- * until the log is opened again.
+ * <p>Two threads may change it at the same time: the writer changes the end ({@link #append}, {@link #flush},
+ * {@link #truncateTo}), and maintenance changes committed segments ({@link #roll}, {@link #deleteBefore}, compaction).
+ * All other methods are thread-safe. After an I/O failure in either thread, all changes fail, because what is on disk
+ * is unknown until the log is opened again.
  */
 public final class PartitionLog implements Closeable {
     private final Disk disk;
@@ -59,8 +59,8 @@ public final class PartitionLog implements Closeable {
     }
 
     /**
-     * Like {@link #open(Path, LogSettings, Disk)}, but does not check batches again that a checkpoint knows to be
-     * durable.
+     * Like {@link #open(Path, LogSettings, Disk)}, but skips the CRC check of batches that are durable according to a
+     * checkpoint.
      *
      * @throws CorruptLogException also if anything below the checkpoint's end is missing
      */
@@ -90,7 +90,7 @@ public final class PartitionLog implements Closeable {
         return view.endOffset();
     }
 
-    /** Exclusive: everything below it is on disk. */
+    /** The offset below which all batches have been forced to disk. */
     public long durableEndOffset() {
         return durableEndOffset;
     }
@@ -105,7 +105,8 @@ public final class PartitionLog implements Closeable {
      * to one segment file.
      *
      * @param spans the batches, contiguous from {@link #endOffset}
-     * @param bytes their bytes, in buffers that need not match the batches; positions and limits are left unchanged
+     * @param bytes the bytes of the batches; buffer boundaries need not be batch boundaries. The buffers' positions and
+     *     limits are left unchanged
      */
     public void append(List<BatchSpan> spans, List<ByteBuffer> bytes) throws IOException {
         BatchRun run = BatchRun.following(view.endOffset(), spans, bytes);
@@ -176,9 +177,9 @@ public final class PartitionLog implements Closeable {
 
     /**
      * Saves the active segment's index entries for batches below an offset, so that opening the log need not scan these
-     * batches. Durable with the next sync of the directory. Any thread may call it.
+     * batches. The index files become durable with the next sync of the directory. Any thread may call this method.
      *
-     * @param offset at most {@link #durableEndOffset}; nothing below it is ever truncated
+     * @param offset at most {@link #durableEndOffset}; the log must never be truncated below this offset
      */
     public void saveIndexesBelow(long offset) throws IOException {
         Segment active = view.active();
@@ -238,7 +239,8 @@ public final class PartitionLog implements Closeable {
             if (newFirst <= view.startOffset()) {
                 return;
             }
-            // Before the first file is deleted: after a crash, the log must not begin later than this file says.
+            // Record the new first segment before deleting any: otherwise recovery after a crash would report the
+            // deleted segments as lost.
             new FirstSegment(disk, directory).write(newFirst);
             while (view.segments().size() > 1 && view.segments().get(1).baseOffset() <= newFirst) {
                 Segment first = view.segments().get(0);
@@ -268,9 +270,10 @@ public final class PartitionLog implements Closeable {
     }
 
     /**
-     * Replaces contiguous sealed segments by a cleaned one. After a crash either is there.
+     * Replaces contiguous sealed segments by a cleaned one. A crash leaves either all the old segments or the cleaned
+     * one.
      *
-     * @param cleaned complete and durable, under its temporary name
+     * @param cleaned the new segment, which must be complete and durable and still have its temporary name
      * @return false if some of the segments no longer exist; nothing was replaced then
      */
     public boolean replace(List<Segment> sealed, Segment cleaned) throws IOException {
@@ -305,7 +308,10 @@ public final class PartitionLog implements Closeable {
         segment.release();
     }
 
-    /** Keeps the transaction index: if only it were missing after a crash, aborted records would count as committed. */
+    /**
+     * Deletes the offset and time indexes but not the transaction index. If a crash left the other two without the
+     * transaction index, aborted records would count as committed.
+     */
     private void deleteIndexes(SegmentFiles files) throws IOException {
         disk.delete(files.offsetIndex());
         disk.delete(files.timeIndex());
@@ -390,7 +396,9 @@ public final class PartitionLog implements Closeable {
         return access.isClosed();
     }
 
-    /** The writer and maintenance change different parts of the view; neither may undo the other's change. */
+    /**
+     * Updates the view atomically, so that the writer and the maintenance thread never overwrite each other's update.
+     */
     private synchronized void publish(UnaryOperator<LogView> change) {
         view = change.apply(view);
     }

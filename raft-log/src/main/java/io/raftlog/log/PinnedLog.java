@@ -19,7 +19,7 @@ public final class PinnedLog implements Closeable {
     /**
      * One segment file.
      *
-     * @param sizeBytes how many of its bytes lie below the offset
+     * @param sizeBytes how many of the file's bytes belong to the pinned part of the log
      */
     public record Part(String name, int sizeBytes) {}
 

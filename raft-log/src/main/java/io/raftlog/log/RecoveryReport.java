@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /**
  * What was repaired when a partition log was opened. Only the tail cut can have removed records: a caller that knows
- * what was acknowledged must compare it with {@link PartitionLog#endOffset}.
+ * the acknowledged end offset must compare that offset with {@link PartitionLog#endOffset}.
  *
  * <p>Immutable.
  *

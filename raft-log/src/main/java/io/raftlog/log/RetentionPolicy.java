@@ -10,12 +10,13 @@ import java.util.List;
  *
  * @param retentionMs a segment may be deleted when its largest timestamp is older; -1: no limit
  * @param retentionBytes the oldest segments may be deleted while the rest is at least this large; -1: no limit
- * @param maxAheadMs timestamps further in the future are ignored: they would keep everything until then
+ * @param maxAheadMs a timestamp further than this in the future is ignored, because it would block the deletion of its
+ *     segment and all later ones
  */
 public record RetentionPolicy(long retentionMs, long retentionBytes, long maxAheadMs) {
     public static final long UNLIMITED = -1;
 
-    /** Accepts all timestamps. */
+    /** A policy that ignores no timestamp, however far in the future. */
     public RetentionPolicy(long retentionMs, long retentionBytes) {
         this(retentionMs, retentionBytes, Long.MAX_VALUE);
     }
@@ -50,7 +51,10 @@ public record RetentionPolicy(long retentionMs, long retentionBytes, long maxAhe
         return timestamp != TimeIndex.NO_TIMESTAMP && timestamp - nowMs <= maxAheadMs;
     }
 
-    /** A segment without a usable timestamp is deleted together with the next one. */
+    /**
+     * The start offset that the age limit requires. A segment without a plausible timestamp is deleted only when a
+     * later segment expires.
+     */
     private long startByAge(List<SegmentInfo> segments, long nowMs) {
         long start = 0;
         if (retentionMs == UNLIMITED) {

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A sealed segment, to which nothing is appended any more, as compaction reads it.
+ * Compaction's handle on a sealed segment, which is a segment that receives no more appends.
  *
  * <p>Immutable.
  *

@@ -27,7 +27,7 @@ public final class Segment {
     private final DiskFile file;
     private final SegmentIndexes indexes;
     private volatile int sizeBytes;
-    /** {@link #UNKNOWN} until it is first read. */
+    /** The cached result of {@link #firstTimeMs}; {@link #UNKNOWN} until it is first computed. */
     private volatile long firstTimestamp = UNKNOWN;
 
     // Reference count: one for the log and one for each reader.
@@ -121,7 +121,10 @@ public final class Segment {
 
     // Called by any thread.
 
-    /** Writes the index entries of batches that end at or below an offset. Nothing below it is ever truncated. */
+    /**
+     * Writes the index entries of batches that end at or below an offset. The log must never be truncated below that
+     * offset.
+     */
     void saveIndexesBelow(long offset, Disk disk) throws IOException {
         indexes.saveBelow(offset, disk, files);
     }
@@ -153,22 +156,22 @@ public final class Segment {
         return limit;
     }
 
-    /** Base offset of the batch at a position; {@code end} at the limit. */
+    /** Base offset of the batch at a position; returns {@code end} if the position equals the limit. */
     long offsetAt(int position, int limit, long end) throws IOException {
         BatchCursor cursor = cursor(position, limit);
         return cursor.next() ? cursor.header().baseOffset() : end;
     }
 
     /**
-     * Some of a segment's bytes; none if {@code length} is 0.
+     * A byte range of a segment; empty if {@code length} is 0.
      *
      * @param gapEnd if the first batch has no records, the offset after it; otherwise -1
      */
     record Range(Segment segment, int position, int length, long gapEnd) {}
 
     /**
-     * Finds whole batches, the first of which contains {@code offset}; none if that one reaches beyond {@code endOffset}.
-     * Only their headers are read, and few of these.
+     * Finds a range of whole batches, starting with the batch that contains {@code offset}. The range is empty if that
+     * batch reaches beyond {@code endOffset}. Only batch headers are read, and the index skips most of them.
      */
     Range find(long offset, long endOffset, int maxBytes, int limit) throws IOException {
         return walk(offset, limit, first -> {
@@ -183,14 +186,15 @@ public final class Segment {
     }
 
     /**
-     * The end position of the last batch within both limits, but at least that of the current batch of {@code first}.
+     * The end position of the last batch that ends within both {@code endOffset} and {@code maxEnd}. The batch that
+     * {@code first} points to is always included.
      */
     private int lastEnd(BatchCursor first, long endOffset, int maxEnd, int limit) throws IOException {
         int firstEnd = first.position() + first.header().sizeInBytes();
         int near = indexes.floorPosition(endOffset, maxEnd);
         if (near > firstEnd) {
             BatchCursor cursor = cursor(near, limit);
-            // As in walk: the index may be wrong.
+            // Index files have no checksum, so check the batch at the indexed position before relying on it.
             if (cursor.beginsBy(endOffset)) {
                 return lastEnd(cursor, near, endOffset, maxEnd);
             }
@@ -198,7 +202,10 @@ public final class Segment {
         return lastEnd(first, firstEnd, endOffset, maxEnd);
     }
 
-    /** Stops at a damaged batch. The next read begins there and reports it. */
+    /**
+     * Advances to the last batch within both limits and returns its end position. Stops before a damaged batch: the
+     * next read begins there and reports the damage.
+     */
     private static int lastEnd(BatchCursor cursor, int from, long endOffset, int maxEnd) throws IOException {
         int end = from;
         try {
@@ -260,8 +267,8 @@ public final class Segment {
     }
 
     /**
-     * Largest timestamp of the first batch; {@link TimeIndex#NO_TIMESTAMP} if there is no batch. If it has no
-     * timestamp, the time of the last write at the first call.
+     * Largest timestamp of the first batch; {@link TimeIndex#NO_TIMESTAMP} if there is no batch. If that batch has no
+     * timestamp, the result is the file's modification time, read on the first call and cached.
      */
     long firstTimeMs(Disk disk, int limit) throws IOException {
         if (firstTimestamp == UNKNOWN && limit > 0) {
@@ -307,8 +314,8 @@ public final class Segment {
     }
 
     /**
-     * Starts at or shortly before the batch that contains {@code offset}. Index files have no checksum: if the index
-     * does not lead to a batch, the walk starts at the first one.
+     * Runs {@code walk} on a cursor at or shortly before the batch that contains {@code offset}. Index files have no
+     * checksum: if the index does not point to a valid batch, the cursor starts at the segment's first batch.
      */
     private <T> T walk(long offset, int limit, Walk<T> walk) throws IOException {
         int from = Math.min(indexes.floorPosition(offset), limit);
@@ -330,8 +337,8 @@ public final class Segment {
     }
 
     /**
-     * Starts before the first batch that may contain a record with this timestamp or a later one, at or after an
-     * offset.
+     * Runs {@code walk} on a cursor before the first batch that may contain a record at or after both {@code timestamp}
+     * and {@code fromOffset}.
      */
     <T> T walkFromTime(long timestamp, long fromOffset, int limit, Walk<T> walk) throws IOException {
         Optional<TimeIndex.Entry> older = indexes.lastOlderThan(timestamp);
@@ -339,7 +346,10 @@ public final class Segment {
         return walk(skip ? Math.max(fromOffset, older.get().offset() + 1) : fromOffset, limit, walk);
     }
 
-    /** Whether a batch has the largest timestamp that the index claims. Retention relies on it. */
+    /**
+     * Whether the last time index entry matches the batch that it points to. Retention relies on that entry for the
+     * segment's largest timestamp.
+     */
     boolean containsMaxTimestamp(int limit) throws IOException {
         Optional<TimeIndex.Entry> last = indexes.lastOlderThan(Long.MAX_VALUE);
         return last.isEmpty() || matchesLog(last.get(), limit);

@@ -13,8 +13,9 @@ import java.util.function.Consumer;
  * A segment's indexes. They are kept in memory; the files are written when the segment is sealed or closed and, up to
  * the checkpoint's offset, at each checkpoint. Each file is written under a temporary name first.
  *
- * <p>The index of aborted transactions gets a file only if there are any. That file is durable before the other two are
- * written, and is deleted only with its segment. So if the other two exist without it, no transaction was aborted.
+ * <p>The index of aborted transactions gets a file only if the segment has an abort marker. That file is durable before
+ * the offset and time indexes are written, and is deleted only with its segment. So if those two indexes exist without
+ * a transaction index, the segment has no abort marker.
  *
  * <p>One writer, any number of readers.
  */
@@ -46,7 +47,10 @@ public final class SegmentIndexes {
         this.maxTimestampOffset = times.lastOffset();
     }
 
-    /** Indexes to be filled from the log file. Saving them replaces all files that the segment has. */
+    /**
+     * Creates empty indexes, to be rebuilt from the log file. Saving them overwrites all the segment's existing index
+     * files.
+     */
     static SegmentIndexes replacing(SegmentFiles files, int intervalBytes, List<String> present) {
         SegmentIndexes indexes = new SegmentIndexes(files.baseOffset(), intervalBytes);
         indexes.transactionsSaved =
@@ -77,7 +81,10 @@ public final class SegmentIndexes {
         return Optional.of(new SegmentIndexes(offsets.get(), times.get(), transactions.get(), intervalBytes));
     }
 
-    /** Empty if the file is longer than the log file: an entry is shorter than the batch that it describes. */
+    /**
+     * Reads an index file; empty if it is longer than the log file. Such an index is damaged, because an entry is
+     * always shorter than the batch that it describes.
+     */
     private static Optional<ByteBuffer> content(Disk disk, Path path, long logBytes) throws IOException {
         try (DiskFile file = disk.open(path)) {
             long size = file.size();
@@ -151,10 +158,11 @@ public final class SegmentIndexes {
     }
 
     /**
-     * Removes the batches at or beyond a position.
+     * Removes the index entries of the batches at or beyond a position.
      *
      * @param offset base offset of the batch at that position
-     * @param tail the remaining batches from {@link #lastPosition} on, whose timestamps may have no entry
+     * @param tail reads the remaining batches from {@link #lastPosition} on, to find timestamps that the time index
+     *     does not cover
      */
     void truncateTo(int position, long offset, Tail tail) throws IOException {
         synchronized (this) {

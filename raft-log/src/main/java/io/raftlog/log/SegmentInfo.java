@@ -6,9 +6,11 @@ package io.raftlog.log;
  * <p>Immutable.
  *
  * @param nextOffset offset after its last batch
- * @param firstTimestamp largest timestamp of its first batch, or else about when that was written; -1 if unknown
- * @param maxTimestamp largest timestamp of all its batches, or else when the last was written; -1 if unknown
- * @param active whether it is the last one, to which batches are appended
+ * @param firstTimestamp largest timestamp of the first batch or, if that batch has none, roughly the time it was
+ *     written; -1 if unknown
+ * @param maxTimestamp largest timestamp of all batches or, if none has a timestamp, the file's modification time; -1 if
+ *     unknown
+ * @param active whether this is the last segment, to which batches are appended
  */
 public record SegmentInfo(
         long baseOffset, long nextOffset, long sizeBytes, long firstTimestamp, long maxTimestamp, boolean active) {}

@@ -5,12 +5,13 @@ import java.io.IOException;
 import java.util.Collection;
 
 /**
- * Replaces segments by the cleaned one made from them. A crash leaves either all of them or the cleaned one:
+ * Replaces segments by the cleaned segment that compaction made from them. A crash leaves either all the old segments
+ * or the cleaned one. The new file has these names in turn:
  *
  * <pre>
  *   X.log.cleaned    being written; opening the log deletes it
  *   X.log.swap       complete and durable: opening the log completes the swap
- *                    old indexes and log files but X.log deleted, directory synced
+ *                    then the old indexes and log files, except X.log, are deleted and the directory is synced
  *   X.log            renamed over the old one
  * </pre>
  *
@@ -19,7 +20,10 @@ import java.util.Collection;
  * @param target file names of the cleaned segment; its base offset is that of the first one it replaces
  */
 record SegmentSwap(Disk disk, SegmentFiles target) {
-    /** The commit point: after this, recovery completes an interrupted swap. */
+    /**
+     * Renames the cleaned file to its swap name. This is the commit point: from here on, recovery completes an
+     * interrupted swap.
+     */
     void begin() throws IOException {
         disk.rename(target.cleaned(), target.swap());
         disk.syncDirectory(target.directory());
@@ -33,7 +37,7 @@ record SegmentSwap(Disk disk, SegmentFiles target) {
     void finish(Collection<Long> replaced) throws IOException {
         for (long base : replaced) {
             SegmentFiles old = new SegmentFiles(target.directory(), base);
-            // An index that outlived its log file would be taken for the index of the new one.
+            // Delete the old indexes before the rename, or recovery would mistake them for those of the cleaned file.
             disk.delete(old.offsetIndex());
             disk.delete(old.timeIndex());
             disk.delete(old.transactionIndex());

@@ -21,7 +21,7 @@ public interface StoredBatches extends Closeable {
 
     int sizeInBytes();
 
-    /** All bytes, in a buffer of their own if they were in a file. */
+    /** Returns all bytes. Batches in a file are copied into a new buffer. */
     ByteBuffer read() throws IOException;
 
     /** Fills {@code target} with the first bytes. */

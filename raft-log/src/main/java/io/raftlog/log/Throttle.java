@@ -5,15 +5,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the rate at which several threads together read, write or send. Each reserves its bytes first and waits until
- * they are due.
+ * Limits the rate at which several threads together read, write or send. Each thread first reserves its bytes and then
+ * waits until the rate allows them.
  *
  * <p>Thread-safe.
  */
 public final class Throttle implements IoThrottle {
     /** Limits the burst after an idle period. */
     private static final long MAX_BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-    /** Shorter waits are added up: threads cannot be woken that precisely. */
+    /** The shortest sleep. Shorter waits are skipped and accumulate, because threads cannot be woken that precisely. */
     private static final long MIN_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final long bytesPerSecond;

@@ -5,11 +5,11 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * The sparse time index of a segment. An entry has the largest timestamp up to a batch and the last offset of the batch
- * that contains it. Both ascend.
+ * The sparse time index of a segment. An entry has the largest timestamp seen so far and the last offset of the batch
+ * with that timestamp. Timestamps and offsets both ascend.
  *
- * <p>One writer, any number of readers. A reader that overlaps a truncation may start its search too late; {@link
- * PartitionLog} then reads again.
+ * <p>One writer, any number of readers. A reader that overlaps a truncation may start its search beyond the record that
+ * it looks for; {@link PartitionLog} then reads again.
  */
 final class TimeIndex {
     static final long NO_TIMESTAMP = -1;
@@ -21,7 +21,7 @@ final class TimeIndex {
 
     private final long baseOffset;
 
-    // Readers read the count before the arrays, so that the arrays have at least that many entries.
+    // Readers must read count before the arrays: the arrays that they then see have at least count entries.
     private volatile long[] timestamps;
     private volatile int[] relativeOffsets;
     private volatile int count;
@@ -77,7 +77,7 @@ final class TimeIndex {
         count = at + 1;
     }
 
-    /** {@link #NO_TIMESTAMP} if there is no entry. */
+    /** The timestamp of the last entry; {@link #NO_TIMESTAMP} if there is no entry. */
     long lastTimestamp() {
         int entries = count;
         return entries == 0 ? NO_TIMESTAMP : timestamps[entries - 1];

@@ -8,8 +8,8 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * Finds the first record with a timestamp at or after a given one, in a range of offsets. The time index gives the
- * starting point, batch headers the first batch that can match, and only that batch's records are read.
+ * Finds the first record with a timestamp at or after a given one, in a range of offsets. The search starts where the
+ * time index points, scans batch headers for a batch that can match, and decodes only that batch's records.
  *
  * <p>Immutable.
  */

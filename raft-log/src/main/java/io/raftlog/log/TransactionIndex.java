@@ -16,7 +16,7 @@ final class TransactionIndex {
     private static final short VERSION = 0;
     private static final AbortedTransaction[] NONE = {};
 
-    // Readers read the count before the array, so that the array has at least that many entries.
+    // Readers must read count before the array: the array that they then see has at least count entries.
     private volatile AbortedTransaction[] aborted = NONE;
     private volatile int count;
 

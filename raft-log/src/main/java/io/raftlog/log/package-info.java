@@ -1,14 +1,14 @@
 /**
- * A partition's files: segments, sparse indexes, recovery. No Raft and no threads in here.
+ * A partition's files: segments, sparse indexes, recovery. This package does not depend on Raft and starts no threads.
  *
  * <pre>
  *  partition directory
  *    00000000000000000000.log         offsets 0..4710: record batches as producers sent them, one after the other
  *    00000000000000000000.index       8 bytes an entry: last offset of a batch - base | position of its first byte
  *    00000000000000000000.timeindex   12 bytes an entry: largest timestamp so far | last offset of its batch - base
- *    00000000000000000000.txnindex    34 bytes an entry: an aborted transaction whose marker is here; only if there are any
+ *    00000000000000000000.txnindex    34 bytes an entry: an aborted transaction whose marker is here; absent if none
  *    00000000000000004711.log         the active segment, from offset 4711 on; its indexes are in memory
- *    first.segment                    base offset of the first segment: shows if that one is missing
+ *    first.segment                    base offset of the first segment, to detect the loss of that segment
  * </pre>
  *
  * Names, layout and the meaning of each index entry are Kafka's, so its dump tool reads and checks these files. A
@@ -22,8 +22,8 @@
  * <ul>
  *   <li>{@code append} writes to the active log file; {@code flush} forces it. Nothing else is forced on that path.
  *   <li>A roll forces the old log file, then writes its indexes whole (temporary file, force, rename), then creates the
- *       new log file and syncs the directory. So only the last segment can be torn, and its indexes are never needed:
- *       opening reads all of it anyway, to check every CRC.
+ *       new log file and syncs the directory. So only the last segment can be torn. Opening the log checks the CRC of
+ *       each batch in that segment, except for the batches that a checkpoint records as durable.
  *   <li>Segments are deleted by unlinking them, one directory sync each, after {@code first.segment} was
  *       updated: after a crash the log is contiguous and begins no later than that file says. Readers keep an unlinked
  *       file open until they are done, so unlike Kafka the log needs no renaming and no delayed deletion.

@@ -63,7 +63,7 @@ final class AppliedCommands {
         return Optional.ofNullable(position);
     }
 
-    /** Empty before the first entry. */
+    /** A snapshot of the state and its position; empty before the first entry is applied. */
     synchronized Optional<PartitionCheckpoint> checkpoint() {
         return position().map(state::checkpoint);
     }

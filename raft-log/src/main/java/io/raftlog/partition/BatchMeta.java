@@ -10,12 +10,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable.
  *
- * @param count how many offsets it takes, at least one; also its records, unless it is a copy from which some were
- *     removed
+ * @param count the number of offsets that the batch covers, at least one. This equals its number of records, unless it
+ *     is a copy of a batch from which records were removed
  * @param crc the batch's CRC-32C
  * @param producerId -1 for a batch without idempotence; epoch and sequence are then -1 too
- * @param baseSequence -1 also for a marker
- * @param transaction null if it is in no transaction
+ * @param baseSequence sequence number of the first record; -1 for a transaction marker or without idempotence
+ * @param transaction the batch's role in its transaction; null if the batch is not transactional
  */
 public record BatchMeta(
         int sizeBytes,

@@ -30,7 +30,7 @@ public final class CheckpointFile {
      *
      * <p>After a failure the file holds this checkpoint or the one before.
      *
-     * @param clusterLevel the latest level that this node knows
+     * @param clusterLevel the latest cluster level that this node knows, which selects the file format
      */
     public void write(PartitionCheckpoint checkpoint, int clusterLevel) throws IOException {
         file.write(format(checkpoint, clusterLevel), PartitionCheckpointCodec.encode(checkpoint));
@@ -52,7 +52,7 @@ public final class CheckpointFile {
     }
 
     /**
-     * Empty if there is none yet.
+     * Reads the checkpoint; empty if none was written yet.
      *
      * @throws CorruptLogException if the file is damaged
      * @throws io.raftlog.log.disk.NewerFormatException if a newer version of raftlog wrote it

@@ -11,7 +11,8 @@ public sealed interface FetchResult {
      * @param batches whole record batches, the first of which contains the requested offset; empty if there are none
      *     yet. The receiver closes them
      * @param lastStableOffset where readers of committed records have to stop
-     * @param aborted transactions whose records such a reader skips; empty for others
+     * @param aborted the aborted transactions whose records a read-committed consumer must skip; empty for a
+     *     read-uncommitted fetch
      */
     record Fetched(
             long highWatermark,

@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * The high watermark, the first offset that is not known to be committed, and the readers that wait for it to advance.
- * A second instance tracks the last stable offset.
+ * Holds the high watermark (the first offset that is not known to be committed) and the readers that wait for it to
+ * advance. A second instance tracks the last stable offset.
  *
  * <p>Thread-safe; advanced by the apply thread alone.
  */
@@ -38,7 +38,7 @@ final class HighWatermark {
         wake(false);
     }
 
-    /** Wakes all waiting readers: this replica became or ceased to be the leader. */
+    /** Wakes all waiting readers. Called when this replica becomes or ceases to be the leader. */
     void wakeAll() {
         wake(true);
     }

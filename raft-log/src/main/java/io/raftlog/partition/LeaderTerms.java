@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the terms in which this replica leads. In each term a {@link PartitionLeader} handles the appends. It ends
- * with its first failed proposal; a new one starts in the same term once a barrier entry has settled the log.
+ * Tracks the terms in which this replica leads. In each term a {@link PartitionLeader} handles the appends. That object
+ * stops at its first failed proposal. A new one starts in the same term once a barrier entry is applied, because the
+ * outcome of all earlier proposals is known then.
  *
  * <p>Thread-safe.
  */
@@ -35,7 +36,7 @@ final class LeaderTerms {
 
     /**
      * @param wakeReaders wakes all waiting readers after this replica has started or stopped accepting appends
-     * @param group available once this replica leads
+     * @param group supplies the Raft group; called only after this replica has become the leader
      */
     LeaderTerms(
             PartitionId id,
@@ -52,13 +53,15 @@ final class LeaderTerms {
         this.group = group;
     }
 
-    /** Null on a follower, and on a leader whose log is not settled yet. */
+    /**
+     * The handler of appends. Null on a follower, and on a leader until the outcome of all earlier entries is known.
+     */
     @Nullable
     PartitionLeader leader() {
         return leader;
     }
 
-    /** 0 if this replica does not lead. */
+    /** The term in which this replica leads; 0 if it does not lead. */
     long term() {
         return term;
     }
@@ -77,8 +80,8 @@ final class LeaderTerms {
     }
 
     /**
-     * Called by the apply thread while no proposal is in flight and every earlier entry is applied: the applied state
-     * is complete.
+     * Creates a {@link PartitionLeader} from the applied state. The apply thread calls this while no proposal is in
+     * flight and every earlier entry is applied, so that state is up to date.
      */
     private void startLeading(long ofTerm) {
         stopLeading();
@@ -125,7 +128,10 @@ final class LeaderTerms {
         }
     }
 
-    /** A proposal failed. If this replica still leads, a barrier entry shows which proposals were committed. */
+    /**
+     * Handles a failed proposal: stops accepting appends and, if this replica still leads, proposes a barrier entry.
+     * Once the barrier is applied, it is known which earlier proposals were committed.
+     */
     private void settle(long ofTerm) {
         synchronized (this) {
             PartitionLeader failed = leader;

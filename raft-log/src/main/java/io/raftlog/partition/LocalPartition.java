@@ -64,7 +64,7 @@ public interface LocalPartition {
     /** See {@link PartitionState#epochAt}. */
     int epochAt(long offset, int leaderEpoch);
 
-    /** The producers whose retries would be recognized here, in the order of their latest append, oldest first. */
+    /** The producers of which this partition has state, in the order of their latest append, oldest first. */
     List<PartitionCheckpoint.Producer> producers();
 
     /** The Raft term in which this replica leads; 0 if it does not. */

@@ -7,15 +7,15 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Samples of the log's end offset over time. They turn "nothing appended for this long" into "nothing appended at or
- * beyond this offset". The offset may be too low, if a sample is missing, but never too high.
+ * Samples of the log's end offset over time. Producer expiration uses them to convert an idle time into an offset: the
+ * end offset that the log had that long ago. The offset may be too low, if a sample is missing, but never too high.
  *
  * <p>Pure: the caller passes the time, from a monotonic clock. Confined to one thread at a time.
  */
 final class LogEndHistory {
     private record Sample(long nanos, long endOffset) {}
 
-    /** Oldest first. No sample is older than the maximum idle time. */
+    /** The samples within the maximum idle time, oldest first. */
     private final ArrayDeque<Sample> samples = new ArrayDeque<>();
 
     private final long maxIdleNanos;

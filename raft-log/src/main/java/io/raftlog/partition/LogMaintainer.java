@@ -33,7 +33,7 @@ public final class LogMaintainer {
      * @param touchableOffset the first offset that cannot be compacted yet: its entries are still in the Raft log or
      *     not committed, or a transaction is open
      * @param asked whether compaction without delay was requested and is not finished
-     * @param working whether some of the requested range can be compacted now; if not, it waits
+     * @param working whether some of the requested range can be compacted now; if not, the request stays pending
      */
     public record CompactionStatus(
             long firstDirtyOffset, long touchableOffset, long highWatermark, boolean asked, boolean working) {}
@@ -50,7 +50,10 @@ public final class LogMaintainer {
     private volatile @Nullable CompactionProgress progress;
     /** End offset of the latest request for compaction without delay; 0 if there was none. */
     private volatile long requestedUpTo;
-    /** As leader, this replica has rolled the Raft log after the entries below this offset. */
+    /**
+     * The end offset at which this replica, as leader, last requested a roll of the Raft log; 0 if it has not, or if
+     * the request failed.
+     */
     private volatile long releasedBelow;
     /** The log to which {@link #progress} belongs; a seed may replace it. Guarded by this. */
     private @Nullable PartitionLog currentLog;
@@ -79,7 +82,10 @@ public final class LogMaintainer {
         }
     }
 
-    /** The current log. Forgets what was known about the previous one if a seed has replaced it. */
+    /**
+     * The current log. If a seed has replaced the log, this drops the cached compaction progress and sets the segment
+     * size again.
+     */
     private synchronized PartitionLog log() {
         PartitionLog log = machine.log();
         if (log != currentLog) {
@@ -159,8 +165,8 @@ public final class LogMaintainer {
         requestedUpTo = machine.highWatermark().offset();
         log().roll();
         if (machine.leaderTerm() != 0) {
-            // Proposed for every request, because in an idle topic this entry also carries the commit index to the
-            // followers.
+            // Roll the Raft log on every request: in an idle topic, the entry that causes the roll also carries the
+            // commit index to the followers.
             rollRaftLog(requestedUpTo);
         }
     }

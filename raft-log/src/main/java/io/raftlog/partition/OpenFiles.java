@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * A replica's open files and the state restored from them, with later commands applied. A seed replaces all of it
- * together.
+ * A replica's open files and the state restored from them, with later commands applied. Installing a seed (a copy of
+ * another replica's files) replaces this whole object.
  *
  * @param seeded whether the checkpoint came from another node: the local Raft log may then end before it
  */

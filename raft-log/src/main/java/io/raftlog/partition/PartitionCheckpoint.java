@@ -8,13 +8,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A partition's state, apart from its records, after one entry of its Raft log. State and position are always stored
- * together. With the segments up to {@code nextOffset} it replaces all Raft entries up to {@code applied}.
+ * together. Together with the segments up to {@code nextOffset}, a checkpoint replaces all Raft entries up to
+ * {@code applied}.
  *
  * <p>Immutable.
  *
- * @param applied the last entry that it includes
+ * @param applied the last Raft entry that the checkpoint includes
  * @param nextOffset offset after the last record
- * @param epochs oldest first
+ * @param epochs the leader epochs with their start offsets, oldest first
  * @param producers in the order of their latest append, oldest first
  */
 public record PartitionCheckpoint(

@@ -28,7 +28,7 @@ import java.util.List;
 public final class PartitionCheckpointCodec {
     private static final int FORMAT_WITHOUT_TRANSACTIONS = 1;
     private static final int FORMAT_WITH_TRANSACTIONS = 2;
-    /** Takes the place of the term of format 1, which is never negative. */
+    /** Flags content that has transactions. Format 1 has the term at this position, and a term is never negative. */
     private static final long HAS_TRANSACTIONS = -2;
 
     private static final long HAS_TIMESTAMPS = -3;

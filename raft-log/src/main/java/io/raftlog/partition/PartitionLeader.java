@@ -22,13 +22,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's side of appending, within one term: decides on batches in the order of their arrival, assigns offsets,
- * and proposes the batches that arrive while an entry is in flight as one Raft entry (group commit). Any
+ * The leader's side of appending, within one term: accepts or refuses batches in the order of their arrival, assigns
+ * offsets, and proposes the batches that arrive while an entry is in flight as one Raft entry (group commit). Any
  * number of batches may wait: the listeners limit the bytes in flight.
  *
- * <p>It ends with the first failed proposal: from then on it is unknown what the Raft log contains, so it must not
- * decide on further batches. {@link LeaderTerms} then settles the log with a barrier entry and starts a new one from
- * the applied state.
+ * <p>An instance stops at its first failed proposal: from then on the content of the Raft log is unknown, so no further
+ * batch can be checked against it. {@link LeaderTerms} then proposes a barrier entry and, once that is applied, creates
+ * a new instance from the applied state.
  *
  * <p>Thread-safe. Nothing is proposed under its lock.
  */
@@ -40,7 +40,7 @@ final class PartitionLeader {
      */
     record Limits(int maxEntryBytes, int maxEntries, int maxProducers) {}
 
-    /** @param bytes the buffer as received, because a read-only view would be copied for every follower */
+    /** @param bytes the buffer as received; not a read-only view, which would be copied for every follower */
     private record PendingBatch(
             long baseOffset,
             BatchMeta meta,
@@ -104,7 +104,7 @@ final class PartitionLeader {
         speculative.evolve(applied);
     }
 
-    /** @param batches each exactly one batch; must not be changed afterwards */
+    /** @param batches buffers that each hold exactly one batch; they must not be changed afterwards */
     List<CompletableFuture<AppendResult>> append(List<ByteBuffer> batches) {
         List<CompletableFuture<AppendResult>> futures = new ArrayList<>(batches.size());
         try {
@@ -121,7 +121,7 @@ final class PartitionLeader {
     /**
      * Appends a batch of a producer's transaction.
      *
-     * @param batch exactly one; must not be changed afterwards
+     * @param batch a buffer with exactly one batch; it must not be changed afterwards
      * @param number see {@link TransactionPart}
      */
     CompletableFuture<AppendResult> append(ByteBuffer batch, long number) {
@@ -132,7 +132,7 @@ final class PartitionLeader {
         }
     }
 
-    /** Ends a transaction with a marker, unless it has ended. */
+    /** Ends a transaction with a marker, unless the transaction has already ended. */
     CompletableFuture<AppendResult> end(TransactionEnd end) {
         CompletableFuture<AppendResult> future;
         synchronized (this) {
@@ -195,7 +195,8 @@ final class PartitionLeader {
         } else if (batch.idempotent()
                 && speculative.producerCount() >= limits.maxProducers()
                 && !speculative.hasProducer(batch.producerId())) {
-            // Evicting another producer could turn its retry into a duplicate.
+            // Refuse the new producer instead of evicting another: a retry of the evicted producer could be appended
+            // twice.
             return new Admission.Refused(new Refusal(
                     ErrorCode.LIMIT_EXCEEDED,
                     "the partition has state of " + limits.maxProducers()
@@ -244,7 +245,7 @@ final class PartitionLeader {
         return accepted.future();
     }
 
-    /** The result of the original batch: at once if it is committed, otherwise once it is. */
+    /** The result for a retried batch. It has the original's offset and completes when the original is committed. */
     private CompletableFuture<AppendResult> duplicateResult(long baseOffset) {
         PendingBatch original = pending.get(baseOffset);
         if (original == null) {
@@ -279,7 +280,7 @@ final class PartitionLeader {
             if (!entry.isEmpty()
                     && (bytes > limits.maxEntryBytes()
                             || commandBytes > PartitionLogCommandCodec.MAX_BATCHES_BYTES
-                            // One segment takes the whole entry, and its indexes have offsets of 32 bits.
+                            // An entry is written to one segment, whose indexes store relative offsets in 32 bits.
                             || next.baseOffset()
                                             + next.meta().count()
                                             - entry.get(0).baseOffset()
@@ -296,7 +297,10 @@ final class PartitionLeader {
         return entry;
     }
 
-    /** Called under the lock, with batches waiting. */
+    /**
+     * Whether the pacer delays the next entry; if so, schedules a timer to propose it. Called under the lock while
+     * batches are waiting.
+     */
     private boolean isDelayed() {
         long nanos = pacer.delayNanos(waitingBytes);
         if (nanos > 0 && !timerScheduled) {
@@ -378,7 +382,7 @@ final class PartitionLeader {
     /**
      * Stops accepting appends. Batches not proposed yet are refused, since they were certainly not appended.
      *
-     * @return false if it had already ended
+     * @return false if appends were already stopped
      */
     boolean end() {
         List<PendingBatch> neverProposed;
@@ -395,7 +399,7 @@ final class PartitionLeader {
         return true;
     }
 
-    /** A larger entry could never be sent to followers. */
+    /** Refuses a batch above the size limit, because its Raft entry could never be sent to followers. */
     private CompletableFuture<AppendResult> tooLarge(int bytes) {
         return CompletableFuture.completedFuture(new AppendResult.Refused(new Refusal(
                 ErrorCode.RECORD_TOO_LARGE,

@@ -3,8 +3,8 @@ package io.raftlog.partition;
 import java.util.List;
 
 /**
- * A command in a partition's Raft log. Each has the term of the leader that decided on it and is only accepted into the
- * Raft log in that term: so it is always applied to the state that the decision was based on.
+ * A command in a partition's Raft log. Each command carries the term of the leader that created it and is accepted into
+ * the Raft log only in that term. So a command is always applied to the state against which the leader checked it.
  *
  * <p>Immutable.
  */

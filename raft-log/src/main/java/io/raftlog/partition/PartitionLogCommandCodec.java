@@ -43,7 +43,7 @@ final class PartitionLogCommandCodec {
     private static final int BATCH_BYTES = 4 + 4 + 4 + 8 + 8 + 2 + 4;
     private static final int PART_BYTES = 4 + 8 + 1 + 8 + 8;
     static final int MAX_COMMAND_BYTES = 128 << 10;
-    /** The bytes that one command has for its {@linkplain #sizeOf batches}. */
+    /** The space in one command for the metadata of its batches; see {@link #sizeOf}. */
     static final int MAX_BATCHES_BYTES = MAX_COMMAND_BYTES - PREFIX_BYTES - Long.BYTES - 2 * Integer.BYTES;
     /** Largest number of batches in one command, if none is in a transaction. */
     static final int MAX_BATCHES = MAX_BATCHES_BYTES / BATCH_BYTES;

@@ -64,7 +64,7 @@ public final class PartitionReplica implements LocalPartition {
         default void leads(PartitionId id) {}
     }
 
-    /** For status displays. {@code leaderId} and {@code leaderEpoch} are 0 if unknown. */
+    /** The replica's state, for status displays. {@code leaderId} and {@code leaderEpoch} are 0 if unknown. */
     public record Status(
             boolean leader,
             boolean writable,
@@ -107,7 +107,7 @@ public final class PartitionReplica implements LocalPartition {
     /**
      * Opens or creates the files below {@code directory}. Throws if they are corrupt.
      *
-     * @param executor runs what follows a commit: further proposals and waiting readers
+     * @param executor runs the work that follows a commit: proposing the next entry and waking readers
      */
     public static PartitionReplica open(
             PartitionId id, Path directory, Settings settings, Executor executor, Seeds seeds, Observer observer)
@@ -160,8 +160,8 @@ public final class PartitionReplica implements LocalPartition {
      * Appends validated record batches in this order, as one Raft entry if they fit and nothing else waits. Appends of
      * one thread keep the order of the calls.
      *
-     * @param batches each exactly one batch, which must not be changed until its future completes
-     * @return a future for each; some may be refused and others appended
+     * @param batches buffers that each hold exactly one batch; a buffer must not be changed until its future completes
+     * @return a future for each batch; some batches may be refused and others appended
      */
     @Override
     public List<CompletableFuture<AppendResult>> append(List<ByteBuffer> batches) {
@@ -186,7 +186,7 @@ public final class PartitionReplica implements LocalPartition {
     /**
      * Appends a validated batch of a producer's transaction.
      *
-     * @param batch exactly one, as for {@link #append(List)}
+     * @param batch a buffer with exactly one batch, as for {@link #append(List)}
      * @param number see {@link TransactionPart}
      */
     @Override
@@ -194,15 +194,15 @@ public final class PartitionReplica implements LocalPartition {
         return asLeader(leader -> leader.append(batch, number));
     }
 
-    /** Ends a producer's transaction with a marker; does nothing if it has ended. */
+    /** Ends a producer's transaction with a marker; does nothing if the transaction has already ended. */
     @Override
     public CompletableFuture<AppendResult> end(TransactionEnd end) {
         return asLeader(leader -> leader.end(end));
     }
 
     /**
-     * Lets a producer that was refused as unknown resume with the earliest batch that was refused. Only for producers that
-     * send their oldest unacknowledged batch again before any later one.
+     * Lets a producer that was refused as unknown resume with the earliest batch that was refused. Call this only for
+     * producers that resend their oldest unacknowledged batch before any later one.
      */
     @Override
     public void allowResumption(long producerId) {
@@ -226,7 +226,7 @@ public final class PartitionReplica implements LocalPartition {
     /**
      * Reads from this node's files, as far as the isolation allows.
      *
-     * @param maxBytes exceeded if the first batch alone is larger; 0 for no batches
+     * @param maxBytes the size limit, which is exceeded if the first batch alone is larger; 0 returns no batches
      */
     @Override
     public FetchResult fetch(long offset, int maxBytes, Isolation isolation) {
@@ -255,15 +255,16 @@ public final class PartitionReplica implements LocalPartition {
     }
 
     /**
-     * A follower may learn of a commit before it has written the entry, so the high watermark can lie beyond its files.
+     * The offset up to which records can be read. A follower may learn of a commit before it has written the entry, so
+     * the high watermark can lie beyond the end of its log.
      */
     private long readableEnd() {
         return Math.min(machine.highWatermark().offset(), machine.log().endOffset());
     }
 
     /**
-     * Completes when records at {@code offset} can be read with this isolation, or when this replica stops leading; at once if either is
-     * already so. Cancel it to stop waiting.
+     * Completes when records at {@code offset} can be read with this isolation, or when this replica stops leading; at
+     * once if the records are already readable or this replica does not lead. Cancel it to stop waiting.
      */
     @Override
     public CompletableFuture<Void> readable(long offset, Isolation isolation) {
@@ -350,7 +351,7 @@ public final class PartitionReplica implements LocalPartition {
     /**
      * This replica's present files, as a seed for another node. The caller closes it.
      *
-     * @param atLeastIndex the Raft entry that it must include
+     * @param atLeastIndex the index of a Raft entry that the seed must include
      * @throws io.raftlog.partition.seed.SeedUnavailableException if that entry is not applied here yet
      */
     public SeedOffer offerSeed(long atLeastIndex) throws IOException {

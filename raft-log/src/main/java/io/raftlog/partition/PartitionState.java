@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to its owner.
  */
 final class PartitionState {
-    /** In the order of their latest append, oldest first. */
+    /** The producers by ID, in the order of their latest append, oldest first. */
     private final Map<Long, ProducerSequence> producers;
     /** Leader epochs with records in the log, oldest first. */
     private final List<EpochStart> epochs;
@@ -68,7 +68,7 @@ final class PartitionState {
         return new PartitionCheckpoint(applied, nextOffset, logStartOffset, epochs, producers());
     }
 
-    /** In the order of their latest append, oldest first. */
+    /** The producers, in the order of their latest append, oldest first. */
     List<PartitionCheckpoint.Producer> producers() {
         return producers.entrySet().stream()
                 .map(producer -> producer.getValue().checkpoint(producer.getKey()))
@@ -92,8 +92,8 @@ final class PartitionState {
     }
 
     /**
-     * Every transaction that began below it has ended, so readers of committed records may read up to here. Never
-     * decreases.
+     * The last stable offset: every transaction that began below it has ended, so read-committed consumers may read up
+     * to it. It never decreases.
      */
     long lastStableOffset() {
         return openTransactions.isEmpty() ? nextOffset : Math.max(logStartOffset, openTransactions.first());
@@ -101,10 +101,11 @@ final class PartitionState {
 
     /**
      * Where a leader epoch ends, as in Kafka (KIP-101, KIP-279): at the first offset of the next epoch, or at the end
-     * of the log. A consumer whose position is not beyond that offset keeps it; without an end offset it resets its
-     * position. So every epoch up to the leader's has an end, also if its records were deleted or it never had any.
+     * of the log. A consumer keeps its position if that is not beyond the epoch's end offset, but resets its position
+     * if it gets no end offset. So every epoch up to the leader's has an end offset, even if its records were deleted
+     * or it never had any.
      *
-     * @param leaderEpoch the current one, which may have no records yet
+     * @param leaderEpoch the current leader epoch, which may have no records yet
      * @return the last epoch up to {@code epoch} that has records in the log, or {@code epoch} if there is none; empty
      *     only if {@code epoch} is negative or later than the leader's
      */
@@ -160,7 +161,7 @@ final class PartitionState {
      * a marker, which fences its late batches.
      *
      * @param number see {@link TransactionPart}
-     * @return a duplicate if the transaction has ended already, with the offset of the latest marker
+     * @return {@link Admission.Duplicate} with the offset of the latest marker if the transaction has already ended
      */
     Admission decideEnd(long producerId, long number) {
         ProducerSequence sequence = producers.get(producerId);
@@ -192,8 +193,8 @@ final class PartitionState {
     }
 
     /**
-     * Applies a command; the only method that changes the state. Throws if the command does not fit it, which is a
-     * broken invariant.
+     * Applies a command; the only method that changes the state. Throws if an append does not begin at the next offset,
+     * which means that an invariant is broken.
      */
     void evolve(PartitionLogCommand command) {
         command.match(new PartitionLogCommand.Cases<PartitionState>() {
@@ -279,7 +280,7 @@ final class PartitionState {
                 && nextOffset == that.nextOffset
                 && logStartOffset == that.logStartOffset
                 && epochs.equals(that.epochs)
-                // Checkpoints list the producers in this order, and are compared.
+                // The order of the producers counts too, because checkpoints list them in this order.
                 && Map.copyOf(producers).equals(Map.copyOf(that.producers))
                 && producers.keySet().stream()
                         .toList()

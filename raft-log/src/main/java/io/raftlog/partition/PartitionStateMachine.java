@@ -49,7 +49,10 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     /** The write lock is held while a seed replaces {@link #files}; see {@link #withFiles}. */
     private final ReentrantReadWriteLock filesLock = new ReentrantReadWriteLock();
 
-    /** Readers of committed records need no lock: the old and the new files have the same records. */
+    /**
+     * The replica's current files. Reading committed records needs no lock, because the files before and after a seed
+     * hold the same committed records.
+     */
     private volatile OpenFiles files;
     /** Last Raft entry included in the installed seed; -1 if none was installed. */
     private volatile long seededThrough = -1;
@@ -117,12 +120,16 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         return firstReplicatedOffset;
     }
 
-    /** Bytes below this offset are to be compacted as soon as the Raft log has purged their entries. */
+    /**
+     * Asks the Raft log to purge the entries of the records below this offset, so that these records can be compacted.
+     */
     void requestPurgeBelow(long offset) {
         obsoleteBelow = offset;
     }
 
-    /** The handler of appends; null on a follower, and on a leader whose log is not settled yet. */
+    /**
+     * The handler of appends; null on a follower, and on a leader until the outcome of all earlier entries is known.
+     */
     @Nullable
     PartitionLeader leader() {
         return terms.leader();
@@ -171,8 +178,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     /**
-     * Advancing the log start makes earlier entries obsolete. Only closed files are purged, so that command starts a
-     * new Raft log file.
+     * A command that advances the log start offset begins a new Raft log file. Such a command makes earlier entries
+     * obsolete, and only closed files can be purged.
      */
     @Override
     public boolean beginsLogFile(ByteBuffer command) {
@@ -188,7 +195,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
             throw new IllegalStateException(position + " was decided in term " + append.term());
         }
         withFiles(current -> {
-            // A truncation queued before a seed was installed must not truncate the seed.
+            // Skip an entry that the installed seed already includes: writing it would truncate the seeded log.
             if (position.index() > seededThrough) {
                 current.writes().write(position.index(), append, data);
             }
@@ -250,8 +257,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
             return;
         }
         if (applied.nextOffset() > current.writes().endOffset()) {
-            // The entry is valid, but this replica's files are damaged. The start gate decides on them after the
-            // restart.
+            // The entry is valid, but this replica's files are damaged. After the restart, the start gate checks the
+            // files and decides whether the replica may run.
             throw new CorruptLogException(
                     current.log().directory(),
                     current.writes().endOffset(),
@@ -339,7 +346,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     private long firstOffsetOf(Iterator<ByteBuffer> commands) {
-        // Read first: entries that are appended to the Raft log from now on have this base offset or a higher one.
+        // Read the end offset before the commands: an entry that is appended to the Raft log meanwhile begins at this
+        // offset or a higher one.
         long end = applied().nextOffset();
         while (commands.hasNext()) {
             if (PartitionLogCommandCodec.decode(commands.next()) instanceof AppendBatches append) {
@@ -355,8 +363,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     /**
-     * Whether the data before these commands is deleted or due for compaction. Its entries may then be purged even if a
-     * follower lacks them: seeding that follower costs little more than replicating them.
+     * Whether the data before these commands is deleted or due for compaction. The entries of that data may then be
+     * purged even if a follower lacks them: seeding that follower costs little more than replicating the entries.
      */
     @Override
     public boolean isObsoleteBefore(Iterator<ByteBuffer> commands) {
@@ -407,7 +415,10 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         }
     }
 
-    /** Writes the segments, then the indexes, then the checkpoint, which relies on both. */
+    /**
+     * A checkpoint that is not written yet. Writing it checks that the segments are durable, saves the indexes, and
+     * then writes the checkpoint file, which relies on both.
+     */
     private final class PendingCheckpoint implements Checkpoint {
         private final OpenFiles source;
         private final PartitionCheckpoint state;

@@ -20,8 +20,9 @@ import org.slf4j.LoggerFactory;
 final class ProducerExpiration {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerExpiration.class);
     /**
-     * The idle time that applies above {@link #MANY_PRODUCERS}. It is several times as long as clients retry. Most such
-     * producers wrote one record and exited, as {@code raftlog produce} does.
+     * The idle time after which producers expire when a partition has more than {@link #MANY_PRODUCERS}. It is several
+     * times as long as clients keep retrying. In such a partition most producers wrote one record and exited, as
+     * {@code raftlog produce} does.
      */
     static final Duration SHORT_IDLE_TIME = Duration.ofMinutes(15);
 

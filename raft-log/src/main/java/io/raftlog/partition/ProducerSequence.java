@@ -23,7 +23,7 @@ final class ProducerSequence {
     private @Nullable LatestTransaction transaction;
 
     ProducerSequence(short epoch) {
-        // A small deque, because where there are many producers, most write one batch.
+        // Start with a small deque to save memory: in a partition with many producers, most write only one batch.
         this(epoch, new ArrayDeque<>(1), null, RecordBatch.NO_TIMESTAMP);
     }
 
@@ -181,7 +181,10 @@ final class ProducerSequence {
         return sequence != expected && ((expected - sequence) & Integer.MAX_VALUE) <= Integer.MAX_VALUE / 2;
     }
 
-    /** The batch may be a retry: accepting it could duplicate it. */
+    /**
+     * Refuses a batch whose producer has no known sequence. The batch may be a retry, so accepting it could append it
+     * twice.
+     */
     static Admission unknown(BatchMeta batch) {
         return refused(
                 ErrorCode.UNKNOWN_PRODUCER,

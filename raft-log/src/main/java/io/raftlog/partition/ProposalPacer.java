@@ -5,13 +5,13 @@ import java.util.function.LongSupplier;
 /**
  * Decides how long a leader waits between two Raft entries.
  *
- * <p>Normally it does not wait. But if entries take several times longer than on an idle machine, partitions compete
- * for the same cores or disk: each starts its next entry at once, however small, and each entry has the same fixed cost
- * on all replicas. A leader that pauses puts more records into its next entry and leaves the machine to the other
- * partitions. All entries then get faster by more than the pause.
+ * <p>Normally the leader does not wait. But if entries take several times longer than on an idle machine, partitions
+ * compete for the same cores or disk: each starts its next entry at once, however small, and each entry has the same
+ * fixed cost on all replicas. A leader that pauses puts more records into its next entry and leaves the machine to the
+ * other partitions. The time that this saves on every entry exceeds the pause.
  *
- * <p>Only leaders of busy partitions pause. Others would save little, since few records would share an entry; they gain
- * most when the busy ones pause.
+ * <p>Only leaders of busy partitions pause. A quiet partition would save little, since few of its records would share
+ * an entry; it gains most when the busy partitions pause.
  *
  * <p>Not thread-safe.
  */
@@ -19,7 +19,7 @@ final class ProposalPacer {
     /** There is no pause after an entry smaller than this. */
     static final int MIN_PACED_BYTES = 16 << 10;
 
-    /** The pause ends early with this much waiting: larger entries are no more efficient. */
+    /** A pause ends early once this many bytes are waiting, because larger entries are no more efficient. */
     static final int FULL_ENTRY_BYTES = 256 << 10;
 
     static final long MAX_DELAY_NANOS = 100_000_000;
@@ -28,11 +28,14 @@ final class ProposalPacer {
     private static final int WARMUP_ENTRIES = 16;
     /** The leader pauses if entries take more than this multiple of the shortest duration. */
     private static final int SLOWDOWN_THRESHOLD = 2;
-    /** Nanoseconds of pause per nanosecond above that threshold. */
+    /** The pause is this multiple of the time by which the average duration exceeds the slowdown threshold. */
     private static final int DELAY_FACTOR = 8;
 
     private static final int AVERAGE_WINDOW = 8;
-    /** The shortest duration grows by the reciprocal of this with each entry, because machines and loads change. */
+    /**
+     * With each entry, the recorded shortest duration grows by {@code 1 / MIN_DECAY} of itself, so that an old minimum
+     * fades when the machine or the load changes.
+     */
     private static final int MIN_DECAY = 1024;
 
     private final LongSupplier nanoTime;
@@ -50,7 +53,7 @@ final class ProposalPacer {
     }
 
     /**
-     * An entry is proposed.
+     * Starts timing an entry that is being proposed.
      *
      * @param bytes size of the entry
      */
@@ -59,7 +62,7 @@ final class ProposalPacer {
         entryBytes = bytes;
     }
 
-    /** The last entry is applied; starts a pause if one is due. */
+    /** Records that the entry in flight was applied, and starts a pause if one is due. */
     void settled() {
         long now = nanoTime.getAsLong();
         long elapsed = now - startNanos;
@@ -77,7 +80,7 @@ final class ProposalPacer {
     /**
      * Nanoseconds until the next entry may be proposed; 0 if it may be now.
      *
-     * @param waitingBytes its size so far
+     * @param waitingBytes the total size of the batches that wait for the next entry
      */
     long delayNanos(int waitingBytes) {
         return waitingBytes >= FULL_ENTRY_BYTES ? 0 : Math.max(0, delayUntil - nanoTime.getAsLong());

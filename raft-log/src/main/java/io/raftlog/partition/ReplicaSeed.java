@@ -63,8 +63,8 @@ final class ReplicaSeed implements Closeable {
     }
 
     /**
-     * Opens the received files as after the installation, which also rebuilds the indexes, and verifies every CRC. The
-     * source may have read damaged data from its disk, and opening alone reads only headers.
+     * Opens the received files as a log, which also builds the indexes, and verifies every CRC. The source may have
+     * read damaged data from its disk, and opening alone reads only headers.
      */
     private void check(Path received, SeedManifest manifest, BooleanSupplier wanted) throws IOException {
         PartitionCheckpoint checkpoint = checkpointIn(received);

@@ -5,7 +5,7 @@ package io.raftlog.partition;
  *
  * <p>Immutable.
  *
- * @param producerEpoch earlier epochs of the producer are fenced
+ * @param producerEpoch the epoch in the marker, which fences earlier epochs of the producer
  * @param number see {@link TransactionPart}
  * @param committed false to abort
  * @param timestampMs the marker's timestamp

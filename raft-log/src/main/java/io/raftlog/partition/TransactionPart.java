@@ -10,6 +10,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param number increases with each transaction of the producer, so that a batch that arrives after the end of its
  *     transaction does not begin another
- * @param marker null if the batch has records of the transaction; else it ends the transaction
+ * @param marker the marker if the batch ends the transaction; null if the batch holds records of the transaction
  */
 public record TransactionPart(long number, @Nullable TransactionMarker marker) {}

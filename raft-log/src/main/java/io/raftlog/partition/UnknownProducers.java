@@ -5,15 +5,15 @@ import java.util.Map;
 
 /**
  * Producers of which a leader has no state, and whose batches it has refused because they do not begin at sequence 0.
- * Either the partition has forgotten such a producer, or the batch has overtaken an earlier one. The batch does not show
- * which, but its retry does: a Kafka client sends its oldest unacknowledged batch again before any later one. So a producer
- * may resume with the earliest batch that was refused.
- * See {@code docs/design/kafka-listener.md}.
+ * Either the partition has forgotten such a producer, or the batch has overtaken an earlier one. The leader can tell
+ * these cases apart only when the client retries, because a Kafka client resends its oldest unacknowledged batch before
+ * any later one. So a producer may resume with the earliest batch that was refused. See
+ * {@code docs/design/kafka-listener.md}.
  *
  * <p>Confined to its {@link PartitionLeader}.
  */
 final class UnknownProducers {
-    /** An evicted producer needs one more retry. */
+    /** The most producers that are tracked. Evicting the oldest is safe: it only costs that producer one more retry. */
     private static final int MAX_PRODUCERS = 16_384;
 
     private record Earliest(short epoch, int sequence, boolean allowed) {}
@@ -39,14 +39,14 @@ final class UnknownProducers {
                 producerId, (id, earliest) -> new Earliest(earliest.epoch(), earliest.sequence(), true));
     }
 
-    /** Whether the batch counts as the first of its producer. */
+    /** Whether the producer may resume with this batch, which is then admitted as if it had sequence 0. */
     boolean resumes(BatchMeta batch) {
         return !refused.isEmpty()
                 && new Earliest(batch.producerEpoch(), batch.baseSequence(), true)
                         .equals(refused.get(batch.producerId()));
     }
 
-    /** The producer has state from now on. */
+    /** Stops tracking the producer of an appended batch, because the partition now has state of it. */
     void appended(BatchMeta batch) {
         if (!refused.isEmpty()) {
             refused.remove(batch.producerId());

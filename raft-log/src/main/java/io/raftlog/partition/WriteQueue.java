@@ -14,18 +14,21 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes entries from the thread that appends to the Raft log to the log's writer thread. The first holds the Raft
- * log's lock and must not block; the second writes all queued entries with one write and one fsync.
+ * Passes entries from the thread that appends to the Raft log to the log's writer thread. The appending thread holds
+ * the Raft log's lock and must not block; the writer thread writes all queued entries with one write and one fsync.
  *
- * <p>The partition log follows the Raft log by offsets alone. An entry that begins below the end of the partition log
- * replaces what is there: entries that conflicted with a new leader's (Raft §5.3), or bytes that reached the disk
- * before a crash while their Raft entry did not. An entry that begins beyond the end would leave a gap, which is an
- * error.
+ * <p>Only offsets keep the partition log in step with the Raft log, because the partition log stores no Raft indexes.
+ * An entry that begins below the end of the partition log replaces what is there: entries that conflicted with a new
+ * leader's (Raft §5.3), or bytes that reached the disk before a crash while their Raft entry did not. An entry that
+ * begins beyond the end would leave a gap, which is an error.
  *
  * <p>Thread-safe; {@link #flush} is called by one thread at a time.
  */
 final class WriteQueue {
-    /** Largest size of one write, unless a single entry is larger. Its offsets fit into one segment, too. */
+    /**
+     * Largest size of one write, unless a single entry is larger. A write is also limited to the range of offsets that
+     * one segment can hold.
+     */
     private static final int MAX_WRITE_BYTES = 4 << 20;
 
     /** An entry to be written, or, without a command, a truncation of the Raft log. */
@@ -35,7 +38,7 @@ final class WriteQueue {
     private final ArrayDeque<Pending> queue = new ArrayDeque<>();
     /** End offset of the log including queued entries. */
     private long endOffset;
-    /** The last dequeued entry, or the entry before the last dequeued truncation; -1 at first. */
+    /** The Raft index of the last dequeued entry, or of the entry before the last dequeued truncation; -1 at first. */
     private long taken = -1;
     /** Whether the next entry may overwrite bytes: after opening and after a truncation. Used by the writer thread. */
     private boolean mayReplace = true;
@@ -50,7 +53,10 @@ final class WriteQueue {
         return endOffset;
     }
 
-    /** Sets the end offset once all entries of the Raft log are applied. Bytes beyond it were left by a crash. */
+    /**
+     * Sets the end offset once all entries of the Raft log are applied. Any bytes beyond that offset were left by a
+     * crash.
+     */
     synchronized void settleEnd(long offset) {
         endOffset = offset;
     }
@@ -107,8 +113,9 @@ final class WriteQueue {
     }
 
     /**
-     * Entries up to {@code index}. The same index can be in the queue twice, before and after a truncation. Ratis
-     * flushes what it wrote before it truncates, so a truncation is only taken if no entry is queued before it.
+     * Dequeues the entries up to {@code index}. The same index can be in the queue twice, before and after a
+     * truncation. Ratis flushes what it wrote before it truncates, so a truncation is only taken if no entry is queued
+     * before it.
      */
     private synchronized List<Pending> takeUpTo(long index) {
         var result = new ArrayList<Pending>();
@@ -125,7 +132,10 @@ final class WriteQueue {
         return result;
     }
 
-    /** Entries at or beyond a queued truncation do not count, because the Raft log has replaced them. */
+    /**
+     * The last Raft index whose data is on disk. Entries at or beyond a queued truncation do not count, because the
+     * Raft log has replaced them.
+     */
     private synchronized long onDisk() {
         long last = taken;
         for (Pending pending : queue) {
@@ -160,7 +170,7 @@ final class WriteQueue {
                 offset += batch.count();
             }
             for (ByteBuffer part : pending.data()) {
-                // The same buffers are being sent to followers.
+                // Use a duplicate, because the same buffers are being sent to followers.
                 bytes.add(part.duplicate());
             }
         }

@@ -11,8 +11,9 @@
  *  fetch  ◄─ PartitionReplica ◄─ HighWatermark ◄─────────────┘
  * </pre>
  *
- * <p>Consumers read only below the high watermark. Decisions ahead of the commit are known to the leader alone: if a
- * proposal fails, it drops them and starts again from the applied state.
+ * <p>Consumers read only below the high watermark. Only the leader knows the offsets and sequences that it assigned
+ * ahead of the commit. If a proposal fails, the leader drops this speculative state and starts again from the applied
+ * state.
  */
 @NullMarked
 package io.raftlog.partition;

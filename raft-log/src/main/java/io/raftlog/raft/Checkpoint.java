@@ -8,12 +8,12 @@ import java.io.IOException;
  * <p>Confined to the thread that took it.
  */
 public interface Checkpoint {
-    /** The last entry that it includes. */
+    /** The last entry that the checkpoint includes. */
     EntryPosition applied();
 
     /**
-     * Returns once the state is durable, and everything that it refers to. Entries up to {@link #applied} may then be
-     * purged from the Raft log. After a failure this checkpoint or the previous one is on disk.
+     * Returns once the state and everything that it refers to are durable. Entries up to {@link #applied} may then be
+     * purged from the Raft log. After a failure either this checkpoint or the previous one is on disk.
      */
     void write() throws IOException;
 }

@@ -6,7 +6,7 @@ package io.raftlog.raft;
  * <p>Immutable.
  */
 public record EntryPosition(long term, long index) {
-    /** Before the first entry of any log. */
+    /** The position before the first entry of any log. */
     public static final EntryPosition NONE = new EntryPosition(0, -1);
 
     public boolean isNone() {

@@ -12,21 +12,21 @@ import java.util.List;
  * block or do I/O. {@link #flush} is called by the group's log thread.
  */
 public interface LogBackedStateMachine extends ReplicatedStateMachine {
-    /** Largest data that is proposed with a command. An entry with it must fit into Ratis' message limit. */
+    /** The size of the largest data that is proposed with a command. Such an entry must fit Ratis' message limit. */
     int maxDataBytes();
 
     /**
      * Last check before a proposal of this node enters the Raft log; called under the log's lock.
      *
      * @param term the term that the entry would get
-     * @return false to reject it: the proposal then fails with {@link ProposalRejectedException}
+     * @return false to reject the proposal, which then fails with {@link ProposalRejectedException}
      */
     boolean admits(long term, ByteBuffer command);
 
     /**
-     * Whether the Raft log rolls to a new file before this command, which has no data. Only whole files are purged, so
-     * earlier entries can then be purged without waiting for more entries. Called under the Raft log's lock, on every
-     * replica.
+     * Whether the Raft log rolls to a new file before this command. Only whole files are purged, so rolling lets the
+     * earlier entries be purged without waiting for the file to fill. Called for commands without data, under the Raft
+     * log's lock, on every replica.
      */
     default boolean beginsLogFile(ByteBuffer command) {
         return false;
@@ -40,7 +40,7 @@ public interface LogBackedStateMachine extends ReplicatedStateMachine {
 
     /**
      * Returns once the data of every entry up to {@code index}, inclusive, is on disk. During a truncation two entries
-     * can have the same index; the one written first is meant, see {@link #truncate}.
+     * can have the same index; {@code index} then refers to the entry that was written first, see {@link #truncate}.
      *
      * @return the last index up to which the data of all entries, as they are in the Raft log now, is on disk; -1 if
      *     unknown
@@ -50,8 +50,8 @@ public interface LogBackedStateMachine extends ReplicatedStateMachine {
     /**
      * The data of an entry of the Raft log, as it was written. May do I/O.
      *
-     * @throws DamagedEntryException if the files do not contain it. The entry may have been truncated meanwhile; if
-     *     not, {@link #damaged} is called
+     * @throws DamagedEntryException if the files do not contain the data. Unless the entry was truncated meanwhile,
+     *     {@link #damaged} is called next
      */
     List<ByteBuffer> read(EntryPosition position, ByteBuffer command) throws IOException;
 
@@ -60,7 +60,7 @@ public interface LogBackedStateMachine extends ReplicatedStateMachine {
 
     /**
      * Entries from {@code index} on, inclusive, were removed from the Raft log because they conflict with a new
-     * leader's (Raft §5.3). Others may be written at the same indexes before these were flushed.
+     * leader's (Raft §5.3). New entries may be written at the same indexes before the removed ones were flushed.
      */
     void truncate(long index);
 }

@@ -3,10 +3,10 @@ package io.raftlog.raft;
 /**
  * The position of a state machine's restored state.
  *
- * @param last the last entry that the state includes. The Raft log needs no entry up to it; {@code NONE} if it needs
- *     all
+ * @param last the last entry that the state includes, so the Raft log needs only later entries; {@code NONE} if the
+ *     state is empty
  * @param seeded whether the state came from another node and nothing was applied since. The Raft log may then end
- *     before that entry, or conflict with it
+ *     before {@code last}, or conflict with it
  */
 public record MachineContent(EntryPosition last, boolean seeded) {
     /** An empty state machine, whose Raft log must have all entries. */

@@ -32,19 +32,19 @@ public interface RaftGroupHandle {
     CompletableFuture<Void> readBarrier();
 
     /**
-     * Notifies the other replicas that the entries up to this one, inclusive, are committed, as soon as they have them
-     * on disk. Otherwise they learn it with the next entry or heartbeat (Raft §5.3). Does nothing if this node does not
-     * lead.
+     * Notifies the other replicas that the entries up to {@code index}, inclusive, are committed, as soon as they have
+     * these entries on disk. Without this call they learn of the commit with the next entry or heartbeat (Raft §5.3).
+     * Does nothing if this node does not lead.
      *
-     * @param index of an entry that this node has applied
+     * @param index the index of an entry that this node has applied
      */
     void announceCommit(long index);
 
     RaftGroupStatus status();
 
     /**
-     * The cluster's level, as far as this node knows: never higher than it is. Commands and files are written in the
-     * {@linkplain io.raftlog.format.Format formats} of this level.
+     * The cluster's level as this node knows it, which may lag but is never too high. Commands and files are written in
+     * the {@linkplain io.raftlog.format.Format formats} of this level.
      */
     int clusterLevel();
 }

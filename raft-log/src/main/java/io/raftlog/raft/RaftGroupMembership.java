@@ -8,8 +8,8 @@ import java.util.Set;
  *
  * <p>Immutable.
  *
- * @param voters during a change, the new ones
- * @param settled whether these are committed and the leader has no change in progress
+ * @param voters the node ids of the voters; during a membership change, of the new voters
+ * @param settled whether this configuration is committed and the leader has no change in progress
  * @param joining replicas that receive entries but do not vote, as the leader sees them; empty on other nodes
  */
 public record RaftGroupMembership(Set<Integer> voters, boolean settled, List<RaftGroupStatus.Follower> joining) {

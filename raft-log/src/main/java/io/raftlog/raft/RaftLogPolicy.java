@@ -7,20 +7,20 @@ import java.time.Duration;
  *
  * <p>Immutable.
  *
- * @param segmentBytes size at which a new file is started, and the amount after which a checkpoint is taken; only whole
- *     files are purged. See also {@link #segmentDataBytes}
+ * @param segmentBytes the size at which a new file is started; only whole files are purged. A checkpoint is also taken
+ *     after this many bytes of commands. See also {@link #segmentDataBytes}
  * @param checkpointInterval time after which a checkpoint is taken if the group has applied anything since the last one
- * @param lagBytes kept below the checkpoint for members that lag or are down. A member that lags further has to be
- *     seeded, and so has one that lacks entries whose data is due for deletion
+ * @param lagBytes how much of the Raft log before the checkpoint is kept for members that lag or are down. A member has
+ *     to be seeded if it lags further, or if it lacks entries whose data is due for deletion
  */
 public record RaftLogPolicy(int segmentBytes, Duration checkpointInterval, long lagBytes) {
     /**
-     * An entry without its data takes some hundred bytes, and all are parsed at every start. One MiB holds a few
-     * thousand entries.
+     * The default keeps files small, because all entries are parsed at every start. An entry without its data takes a
+     * few hundred bytes, so one MiB holds a few thousand entries.
      */
     public static final RaftLogPolicy DEFAULT = new RaftLogPolicy(1 << 20, Duration.ofSeconds(30), 4 << 20);
 
-    /** Retained data costs more disk space than its entry, but is not read at startup. */
+    /** A file may refer to this multiple of its size in data: data takes disk space, but is not read at startup. */
     private static final int DATA_PER_HEADER_BYTE = 64;
 
     public RaftLogPolicy {

@@ -7,6 +7,6 @@ import io.raftlog.model.NodeAddress;
  *
  * <p>Immutable.
  *
- * @param address of its Raft port
+ * @param address the address of the member's Raft port
  */
 public record RaftMember(int nodeId, NodeAddress address) {}

@@ -29,7 +29,7 @@ public interface ReplicatedStateMachine {
 
     /**
      * The last entry included in the state that this state machine was opened with. Entries up to there are not applied
-     * again. Empty: the first entry is applied first.
+     * again. If the result is empty, applying starts with the first entry of the log.
      */
     default Optional<EntryPosition> restored() {
         return Optional.empty();
@@ -55,39 +55,39 @@ public interface ReplicatedStateMachine {
     }
 
     /**
-     * Entries before these were purged from the Raft log, durably.
+     * Called after the oldest entries were durably purged from the Raft log.
      *
-     * @param commands the remaining ones, oldest first; valid during this call
+     * @param commands the commands that remain in the log, oldest first; valid only during this call
      */
     default void purged(Iterator<ByteBuffer> commands) {}
 
     /**
-     * Whether the state machine would delete data if its entries were purged from the Raft log, which is then purged
-     * sooner.
+     * Whether the state machine has data that it can delete only after its entries were purged from the Raft log. If
+     * so, the log is purged sooner.
      */
     default boolean awaitsPurge() {
         return false;
     }
 
     /**
-     * Whether the data of all entries before these is due for deletion. It is then not kept for a member that lacks it
-     * and is down: {@link #seed seeding} that member costs no more.
+     * Whether the data of all entries before {@code commands} is due for deletion. Those entries are then not kept for
+     * a member that is down: {@link #seed seeding} that member costs no more than sending them.
      *
-     * @param commands those from some entry on, oldest first; valid during this call
+     * @param commands the commands of the Raft log from some entry on, oldest first; valid only during this call
      */
     default boolean isObsoleteBefore(Iterator<ByteBuffer> commands) {
         return false;
     }
 
-    /** The last entry that may be purged from the Raft log, inclusive, if {@code index} is the limit otherwise. */
+    /** The last entry that may be purged from the Raft log: {@code index}, or less if the state machine needs more. */
     default long purgeable(long index) {
         return index;
     }
 
     /**
-     * The leader has purged entries that this replica lacks. The state machine downloads their result in the background
-     * and keeps running. This is called several times a second until it returns the last entry of a state that can be
-     * {@link #installSeed installed}. Must not block.
+     * Called when the leader has purged entries that this replica lacks. The state machine downloads a seed, which is
+     * another member's state, in the background and keeps running. This method is called several times a second until
+     * it returns the last entry of a seed that can be {@link #installSeed installed}. Must not block.
      *
      * @param nodeIds the group's other members; the leader, which certainly has that state, comes first
      * @param atLeastIndex an entry that the state must include

@@ -17,8 +17,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Measures whether compaction keeps up: one thread writes updates of random keys at a fixed rate, another compacts the
- * same log as a
- * node would. Not a test; run it by hand:
+ * same log the way a node would. Not a test; run it by hand:
  *
  * <pre>
  *   java -Xmx256m -cp ... io.raftlog.log.CompactionBench DIRECTORY SECONDS MB_PER_SECOND KEYS VALUE_BYTES MEMORY_MB

@@ -76,7 +76,7 @@ class CompactionProperties {
 
         scenario.cleanEverything();
 
-        // Two segments that became small may now be merged.
+        // The second run may merge segments that the first run made small, so compare only if it did not.
         if (scenario.disk.files().keySet().equals(once.keySet())) {
             once.forEach(
                     (file, bytes) -> assertThat(scenario.disk.contentOf(file)).isEqualTo(bytes));

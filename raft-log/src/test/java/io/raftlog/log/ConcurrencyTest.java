@@ -49,7 +49,8 @@ class ConcurrencyTest {
 
             for (int i = 0; (i < 1_500 || batchesRead.get() < 1_000) && noneFailed(reading); i++) {
                 long base = log.endOffset();
-                // Sizes differ, so that other batches begin at other positions after a truncation.
+                // Vary the sizes, so that the batches written after a truncation begin at different positions than
+                // before.
                 Batches.append(
                         log,
                         Batches.batch(base, random.nextInt(200), base, base),
@@ -82,7 +83,7 @@ class ConcurrencyTest {
                 reads.incrementAndGet();
             });
 
-            // Enough for several rolls, so that directories are synced too.
+            // Append enough batches for several rolls, so that directory syncs are interrupted too.
             while ((reads.get() < 1_000 || batches.size() < 200) && noneFailed(reading)) {
                 Thread.currentThread().interrupt();
                 batches.addAll(Batches.appendSingly(log, 1, 100));
@@ -159,7 +160,7 @@ class ConcurrencyTest {
         } catch (OffsetDeletedException e) {
             assertThat(e.startOffset()).isGreaterThan(offset);
         } catch (BatchMissingException e) {
-            // Truncated, or the offset is inside a batch.
+            // The batch was truncated, or the offset is inside a batch.
         }
     }
 

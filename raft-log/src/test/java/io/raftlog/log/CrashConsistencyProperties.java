@@ -21,8 +21,8 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * Opens a partition log from every disk state that a power cut can leave. It must open without help, with everything
- * that was flushed and nothing that was never appended, and open again with the same content.
+ * Opens a partition log from every disk state that a power cut can leave. The log must open without manual repair, with
+ * everything that was flushed and nothing that was never appended, and open again with the same content.
  */
 class CrashConsistencyProperties {
     private static final Path DIRECTORY = Path.of("/data/partitions/p");

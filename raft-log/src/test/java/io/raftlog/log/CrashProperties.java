@@ -105,7 +105,7 @@ class CrashProperties {
 
         private void append() throws IOException {
             Batch batch = Batches.batch(log.endOffset(), random.nextInt(100), random.nextInt(1_000));
-            // An append that fails halfway may be found or not.
+            // Record the batch first: an append that fails halfway may still be found after the crash.
             written.add(batch);
             Batches.append(log, batch);
         }

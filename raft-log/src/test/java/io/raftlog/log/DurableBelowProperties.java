@@ -18,7 +18,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.lifecycle.BeforeTry;
 
-/** Opens a log with a checkpoint that knows how far it is durable. */
+/** Opens a log with a checkpoint that gives the offset below which the log is durable. */
 class DurableBelowProperties {
     private static final Path DIRECTORY = Path.of("/partition");
     private static final LogSettings SETTINGS = new LogSettings(20_000, 300);

@@ -41,7 +41,7 @@ class HostileIndexProperties {
             for (int i = 0; i < 100; i++) {
                 long[] times = new long[1 + random.nextInt(3)];
                 for (int j = 0; j < times.length; j++) {
-                    // Rising overall, but not from batch to batch.
+                    // Timestamps rise overall, but not always from one batch to the next.
                     times[j] = 1_000 + 20L * i + random.nextInt(100);
                 }
                 Batch batch = Batches.batch(log.endOffset(), 30, times);
@@ -66,7 +66,7 @@ class HostileIndexProperties {
         Path damaged = indexes.get(random.nextInt(indexes.size()));
         byte[] written = FILES.getOrDefault(damaged, new byte[0]);
         byte[] garbled = damage.apply(written);
-        // A time index without its last whole entries cannot be detected.
+        // Skip a time index that lost whole entries at its end, because the log cannot detect that damage.
         Assume.that(!damaged.toString().endsWith(".timeindex")
                 || garbled.length >= written.length
                 || garbled.length % TIME_ENTRY_BYTES != 0);

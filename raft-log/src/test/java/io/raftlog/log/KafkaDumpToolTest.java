@@ -196,7 +196,7 @@ class KafkaDumpToolTest {
     }
 
     private static void assertNothingWrong(String dumped) {
-        // The tool expects every file to begin at offset 0, so it reports a gap for each other one.
+        // The tool expects every file to begin at offset 0, so it reports a gap at the start of every later segment.
         List<String> gaps = dumped.lines()
                 .filter(line -> line.contains(" is followed by ") && !line.contains(" -1 is followed by "))
                 .toList();

@@ -30,7 +30,7 @@ final class LogLedger {
 
     /** The log's content if nothing is lost; during a truncation, the content before it. */
     private final List<Batch> written = new ArrayList<>();
-    /** How many of them must survive. */
+    /** The number of batches at the start of {@link #written} that must survive a crash. */
     private int flushed;
     /** Batches below this offset may be missing. */
     private long deletedBelow;
@@ -45,12 +45,12 @@ final class LogLedger {
         this.log = PartitionLog.open(directory, settings, disk);
     }
 
-    /** Changes whenever the expected content does. */
+    /** A counter that changes whenever the expected content changes. */
     int version() {
         return version;
     }
 
-    /** Whether an action completed without an I/O failure. */
+    /** Runs an action and returns whether it completed without an I/O failure. */
     boolean ran(char action) {
         try {
             run(action);
@@ -76,12 +76,12 @@ final class LogLedger {
 
     private void append() throws IOException {
         Batch batch = batch(log.endOffset(), random.nextInt(3));
-        // An append that fails halfway may be found or not.
+        // Record the batch first: an append that fails halfway may still be found after the crash.
         written.add(batch);
         Batches.append(log, batch);
     }
 
-    /** Cached, because creating a batch costs more than checking a crash state. */
+    /** Returns a batch from a cache, because creating a batch costs more than checking a crash state. */
     private static Batch batch(long offset, int kind) {
         long timestamp = 1_000 + 7 * offset + kind;
         return BATCHES.computeIfAbsent(
@@ -94,7 +94,10 @@ final class LogLedger {
         flushed = written.size();
     }
 
-    /** Like a follower with a new leader: truncated batches may be flushed, but were not acknowledged. */
+    /**
+     * Truncates the last batch, as a follower does under a new leader. The batch may have been flushed, but was never
+     * acknowledged.
+     */
     private void truncateLast() throws IOException {
         if (written.isEmpty() || last().span().baseOffset() < log.startOffset()) {
             return;
@@ -102,7 +105,7 @@ final class LogLedger {
         flushed = Math.min(flushed, written.size() - 1);
         log.truncateTo(last().span().baseOffset());
         written.remove(written.size() - 1);
-        // Everything before it is durable now, or was truncated.
+        // The truncation forced the file, so the remaining batches are durable now.
     }
 
     private void deleteHalf() throws IOException {

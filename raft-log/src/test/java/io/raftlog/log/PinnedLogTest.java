@@ -75,7 +75,7 @@ class PinnedLogTest {
         assertThat(batches).hasValue(5);
     }
 
-    /** The leader epoch of a batch, which the format's CRC does not cover. */
+    /** The byte positions of every batch's leader epoch, which the batch's CRC does not cover. */
     private static Set<Integer> epochsIn(byte[] log) {
         Set<Integer> bytes = new HashSet<>();
         for (int batch = 0; batch < log.length; ) {

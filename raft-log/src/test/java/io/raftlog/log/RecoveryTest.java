@@ -120,7 +120,10 @@ class RecoveryTest {
         assertThatThrownBy(() -> PartitionLog.open(directory, SETTINGS, disk)).isInstanceOf(CorruptLogException.class);
     }
 
-    /** Without that file, any prefix of the segments may have been deleted on purpose. */
+    /**
+     * Without the {@code first.segment} file, recovery must assume that missing leading segments were deleted on
+     * purpose.
+     */
     @Test
     void aLogWithoutAFirstSegmentFileGetsOneWhenItIsOpened() throws IOException {
         disk.delete(directory.resolve(FirstSegment.NAME));

@@ -326,7 +326,10 @@ class TransactionalLogProperties {
             return bytes == null ? null : UTF_8.decode(bytes).toString();
         }
 
-        /** Each remaining marker ends a transaction that has records, and aborted ones have none. */
+        /**
+         * Asserts that each remaining marker ends a transaction that still has records, and that no aborted transaction
+         * remains.
+         */
         void assertMarkersHaveRecords() throws IOException {
             Set<Long> withRecords = new HashSet<>();
             long start = log.startOffset();

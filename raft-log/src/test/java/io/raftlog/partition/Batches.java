@@ -45,7 +45,7 @@ final class Batches {
                 .buffer();
     }
 
-    /** One record, with exactly this batch size. */
+    /** A batch of one record whose total size is exactly {@code bytes}. */
     static ByteBuffer ofSize(int bytes, long producerId, int baseSequence) {
         for (int filler = Math.max(0, bytes - RecordBatch.HEADER_BYTES - 32); filler < bytes; filler++) {
             ByteBuffer batch = ofLength(filler, producerId, baseSequence);

@@ -63,7 +63,7 @@ class CheckpointCrashProperties {
         private final Random random;
         private final SimulatedDisk disk = new SimulatedDisk();
         private final PartitionId id = new PartitionId(PartitionId.toTopicId(UUID.randomUUID()), 0);
-        /** By index; without purged entries. */
+        /** The entries of the Raft log that are not purged, by index. */
         private final NavigableMap<Long, Entry> raftLog = new TreeMap<>();
         /** Every command ever applied. */
         private final List<PartitionLogCommand> history = new ArrayList<>();
@@ -82,7 +82,7 @@ class CheckpointCrashProperties {
             open();
         }
 
-        /** Does what PartitionReplica and Ratis do. */
+        /** Opens the files and replays the committed entries, as PartitionReplica and Ratis do at startup. */
         void open() throws IOException {
             OpenFiles files = OpenFiles.open(DIRECTORY, SETTINGS, disk);
             log = files.log();
@@ -156,7 +156,10 @@ class CheckpointCrashProperties {
             }
         }
 
-        /** Retention comes last, and deletes only whole segments that the Raft log no longer needs. */
+        /**
+         * Purges the Raft log and then applies retention, which deletes only whole segments that the Raft log no longer
+         * needs.
+         */
         private void purgeAndDelete() throws IOException {
             raftLog.headMap(durable, true).clear();
             machine.purged(raftLog.values().stream().map(Entry::header).iterator());

@@ -19,7 +19,7 @@ import net.jqwik.api.constraints.IntRange;
 
 /** A checkpoint with the commands after it gives the same state as all commands. */
 class CheckpointProperties {
-    /** Configuration entries take indexes too. */
+    /** The Raft position of a command. The indexes have gaps, because configuration entries take indexes too. */
     private static EntryPosition position(int command) {
         return new EntryPosition(9, 3 + 2L * command);
     }

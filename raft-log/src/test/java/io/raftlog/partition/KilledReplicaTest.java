@@ -42,7 +42,7 @@ class KilledReplicaTest {
     private int leader = 1;
 
     private record Replica(Process process, BufferedWriter requests, BufferedReader responses) {
-        /** Empty if the process is dead: the outcome of the request is then unknown. */
+        /** Sends a request and returns the response; empty if the process is dead, which leaves the outcome unknown. */
         Optional<String> call(String request) {
             try {
                 requests.write(request + "\n");
@@ -67,7 +67,7 @@ class KilledReplicaTest {
         int records = 180;
         int victim = 0;
         appendUntilAcknowledged(0);
-        // Ratis does not let a replica vote that has never had an entry (RATIS-1995).
+        // In Ratis, a replica that has never had an entry cannot vote (RATIS-1995).
         IntStream.rangeClosed(1, 3).forEach(this::awaitFirstEntry);
         for (int sequence = 1; sequence < records; sequence++) {
             if (sequence % 60 == 30) {

@@ -67,7 +67,7 @@ class LargestEntriesTest {
         assertFollowerCatchesUp(2 + 2 * BATCHES + 2 * maxBatches + 1);
     }
 
-    /** A restored partition has such batches where its records were deleted. */
+    /** A partition that was restored has such empty batches in place of deleted records. */
     @Test
     void batchesThatTakeTheOffsetsOfAWholeSegmentReachAFollowerThatWasDown() throws Exception {
         List<ByteBuffer> gaps = new ArrayList<>();
@@ -100,7 +100,7 @@ class LargestEntriesTest {
         });
         assertThat(results.get(2)).isEqualTo(appended(2));
         assertThat(entries() - entries).as("entries").isEqualTo(1);
-        // The sequence number is still the next one: the refused batch left no state.
+        // Sequence 1 is still expected next, because the refused batch did not change the producer's state.
         assertThat(append(List.of(Batches.ofSize(MAX_BATCH_BYTES, PRODUCER, 1))))
                 .containsExactly(appended(3));
         assertFollowerCatchesUp(4);

@@ -16,7 +16,10 @@ import java.util.function.IntFunction;
 final class LocalSeeds implements SeedSource {
     private final IntFunction<PartitionReplica> replicas;
     private final List<Integer> sources = new CopyOnWriteArrayList<>();
-    /** How many more chunks may pass; the next one waits or fails. Guarded by this, as is the next field. */
+    /**
+     * How many more chunks may pass; the chunk after them waits or fails. This field and {@link #breaking} are guarded
+     * by this.
+     */
     private int chunksAllowed = Integer.MAX_VALUE;
 
     private boolean breaking;

@@ -45,7 +45,7 @@ class LogEndHistoryProperties {
         }
     }
 
-    /** -1 if there was no sample by then. */
+    /** The end offset in the last sample at or before {@code time}; -1 if there is no such sample. */
     private static long endAt(List<long[]> samples, long time) {
         return samples.stream()
                 .filter(sample -> sample[0] <= time)

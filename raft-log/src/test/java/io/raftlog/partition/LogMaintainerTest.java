@@ -103,8 +103,8 @@ class LogMaintainerTest {
     }
 
     /**
-     * The entry that advanced the log start is in the Raft log, after the checkpoint, so opening the files does not
-     * know of it.
+     * The entry that advanced the log start offset comes after the checkpoint, so the reopened files still have the old
+     * log start offset.
      */
     @Test
     void aCrashAfterDeletingSegmentsLosesNothing() throws IOException {

@@ -140,7 +140,7 @@ final class PartitionSimulation {
         try {
             group.progress();
         } catch (UncheckedIOException e) {
-            // Any node may have crashed, so it does not matter which one.
+            // The exception does not say which node's disk crashed, so crash all nodes.
             assertThat(e).hasCauseInstanceOf(SimulatedDisk.CrashedException.class);
             for (SimulatedReplica node : group.nodes()) {
                 crash(node);
@@ -152,7 +152,7 @@ final class PartitionSimulation {
         void run() throws IOException;
     }
 
-    /** The power may fail during the operation. */
+    /** Runs the work, and crashes the node if its simulated disk loses power meanwhile. */
     private void runOrCrash(SimulatedReplica node, Work work) throws IOException {
         try {
             work.run();
@@ -204,7 +204,7 @@ final class PartitionSimulation {
 
     private void send() {
         if (expiresProducers) {
-            // If retries never ended, no producer could ever expire.
+            // Let old batches time out: if retries never ended, no producer could ever expire.
             producer.expire(now);
         }
         producer.send().forEach(sent -> current.requests.add(new Request(sent, now)));
@@ -251,7 +251,7 @@ final class PartitionSimulation {
         }
     }
 
-    /** Requests already received may still take effect. */
+    /** Drops the producer's connection. Requests that the node has already received may still take effect. */
     private void loseConnection() {
         current.receiving = false;
         if (random.nextBoolean()) {
@@ -280,7 +280,7 @@ final class PartitionSimulation {
         counts.reads += readers.read(node, from) ? 1 : 0;
     }
 
-    /** Power and network return and stay, a leader is elected, and everything in flight completes. */
+    /** Ends all faults, elects a leader, and completes everything in flight. */
     private void heal() throws IOException {
         group.reconnect();
         for (SimulatedReplica node : group.nodes()) {

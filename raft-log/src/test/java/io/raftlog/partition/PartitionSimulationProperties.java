@@ -8,7 +8,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** From the producer to the bytes on three disks, in virtual time. */
+/** Runs {@link PartitionSimulation}, which covers the path from a producer to three replicas' disks in virtual time. */
 class PartitionSimulationProperties {
     @Property(tries = 400)
     void acknowledgedRecordsAreThereOnceInOrderAndReadRecordsStay(
@@ -16,7 +16,7 @@ class PartitionSimulationProperties {
         new PartitionSimulation(seed).run(steps);
     }
 
-    /** Otherwise the seed of a failure could not be used to repeat it. */
+    /** The simulation must be deterministic, so that a failure can be reproduced from its random seed. */
     @Example
     void aSeedRepeatsTheSameRun() throws IOException {
         PartitionSimulation.Counts once = countsOf(25);

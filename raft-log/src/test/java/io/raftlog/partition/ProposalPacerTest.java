@@ -84,7 +84,10 @@ class ProposalPacerTest {
     /** One core that handles entries one after the other, and leaders with one entry in flight each. */
     private static final class Machine {
         private static final long STEP = TimeUnit.MICROSECONDS.toNanos(100);
-        /** With thirty partitions it takes seconds until each has learned how fast an entry can be. */
+        /**
+         * The simulated duration. It is long because thirty leaders need seconds to measure their shortest entry
+         * duration.
+         */
         private static final long RUN = TimeUnit.SECONDS.toNanos(30);
 
         private final boolean pacing;

@@ -33,8 +33,8 @@ class PurgedRaftLogTest {
     private static final int SEGMENT = 16 << 10;
     private static final int LAG = 64 << 10;
     /**
-     * The size limit without a lagging member: the open file, one that waits for its checkpoint, and one that was
-     * started meanwhile.
+     * The size limit of the Raft log when no member lags. It allows for the open file, a file that waits for its
+     * checkpoint, and a file that was started meanwhile.
      */
     private static final int WITHOUT_LAG = 6 * SEGMENT;
 
@@ -109,7 +109,7 @@ class PurgedRaftLogTest {
         cluster.stop(lagging);
         appendMany(500);
         for (int node : List.of(lagging % 3 + 1, (lagging + 1) % 3 + 1)) {
-            // Otherwise the entries for that follower are still in memory.
+            // Restart the node, so that it must read the lagging follower's entries from disk, not from memory.
             cluster.stop(node);
         }
         for (int node : List.of(lagging % 3 + 1, (lagging + 1) % 3 + 1)) {
@@ -165,7 +165,7 @@ class PurgedRaftLogTest {
 
         cluster.start(1);
 
-        // Without a majority it learns of no commit, so it knows this only from its checkpoint.
+        // Without a majority the replica learns of no commit, so its high watermark must come from its checkpoint.
         assertThat(cluster.replica(1).status().orElseThrow().highWatermark()).isEqualTo(appended);
     }
 
@@ -295,7 +295,10 @@ class PurgedRaftLogTest {
         return cluster.replica(node).firstReplicatedOffset();
     }
 
-    /** Batches of one record: the leader puts waiting ones into one entry, whose header grows with them. */
+    /**
+     * Appends batches of one record each. The leader combines waiting batches into one entry, whose header grows with
+     * their number.
+     */
     private void appendMany(int count) throws Exception {
         PartitionReplica leader = cluster.replica(cluster.awaitLeader());
         for (int left = count; left > 0; left -= MAX_BATCHES_PER_ENTRY) {

@@ -183,7 +183,10 @@ final class ReplicaCluster implements AutoCloseable {
                 && all.stream().anyMatch(info -> info.getLeaderId() != null);
     }
 
-    /** The replica with the longest log can win. If it does not, the election timeout still applies. */
+    /**
+     * Starts an election on the replica with the longest log, which can win it. If that replica loses, the election
+     * timeout triggers another election.
+     */
     private void startElection() {
         RaftHost candidate = replicas.keySet().stream()
                 .map(hosts::get)

@@ -191,8 +191,8 @@ class ReplicatedPartitionTest {
                 assertThat(machine.applied().hasProducersIdleSince(2)).isTrue();
             }
         });
-        // The leader's speculative state drops the producer just after the applied state. Until then this batch is
-        // out of order, so polling cannot append it.
+        // The leader's speculative state drops the producer shortly after the applied state does. Until then this batch
+        // is refused as out of order, so polling never appends it.
         await().until(() -> refusal(cluster.append(Batches.of(7, 5, "late"))) == ErrorCode.UNKNOWN_PRODUCER);
         assertThat(refusal(cluster.append(Batches.of(7, 1, "late")))).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
         assertThat(cluster.append(Batches.of(8, 0, "active"))).isEqualTo(new AppendResult.Appended(1, true, 0));

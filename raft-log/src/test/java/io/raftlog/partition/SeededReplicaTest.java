@@ -76,7 +76,7 @@ class SeededReplicaTest {
         cluster.start(lagging);
         cluster.awaitAllAt(appended);
         assertThat(stateOf(lagging)).isEqualTo(stateOf(cluster.awaitLeader()));
-        // From now on there is a majority only with this replica.
+        // Stop the other follower, so that every commit needs the seeded replica.
         int other = 6 - lagging - cluster.awaitLeader();
         cluster.stop(other);
 
@@ -332,7 +332,7 @@ class SeededReplicaTest {
         }
     }
 
-    /** The state on which it would decide as leader. */
+    /** The node's applied state, against which it would check appends as the leader. */
     private PartitionState stateOf(int node) {
         return ((PartitionStateMachine) cluster.replica(node).machine())
                 .applied()

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.io.TempDir;
 class ShortenedReplicaTest {
     private static final int ALL_UP = 20;
     private static final int RECORDS = 100;
-    /** A checkpoint would also reveal the loss, and this test is about the durable mark. */
+    /**
+     * Disables checkpoints. A checkpoint would also reveal the loss, but this test checks that the durable mark reveals
+     * it.
+     */
     private static final RaftLogPolicy NO_CHECKPOINTS = new RaftLogPolicy(1 << 20, Duration.ofDays(1_000), 4 << 20);
 
     @TempDir

@@ -18,7 +18,7 @@ final class SimulatedGroup {
     private final List<SimulatedReplica> nodes = new ArrayList<>();
     private final Random random;
     private int elections;
-    /** Partitioned from the other two; null if all are connected. */
+    /** The node that is partitioned from the other two; null if all are connected. */
     private @Nullable SimulatedReplica cutOff;
 
     SimulatedGroup(Random random) throws IOException {
@@ -84,7 +84,7 @@ final class SimulatedGroup {
         return node.leads && 2 * supporters > nodes.size();
     }
 
-    /** Raft §5.4.1. */
+    /** Whether the candidate's log is at least as up to date as the voter's (Raft §5.4.1). */
     private static boolean isUpToDate(List<Entry> candidate, List<Entry> voter) {
         long candidateTerm =
                 candidate.isEmpty() ? 0 : candidate.get(candidate.size() - 1).term();
@@ -166,7 +166,7 @@ final class SimulatedGroup {
         follower.apply();
     }
 
-    /** No more failures, and all messages arrive. */
+    /** Replicates, commits and applies without failures until nothing is left to do. */
     void settle() {
         SimulatedReplica leader = leader();
         boolean more = true;

@@ -19,9 +19,11 @@ import java.util.Set;
 final class SimulatedReaders {
     private static final int MAX_BYTES = 500;
 
-    /** By offset, every record that any reader got. */
+    /** Every record that any reader got, by offset. */
     private final Map<Long, String> seen = new HashMap<>();
-    /** By offset, what the node had written but did not return, because it might not be committed. */
+    /**
+     * The records, with their offsets, that a node had written but did not return because they might not be committed.
+     */
     private final Set<Map.Entry<Long, String>> withheld = new HashSet<>();
 
     /**

@@ -34,10 +34,10 @@ final class SimulatedReplica implements RaftGroupHandle {
     private static final PartitionReplica.Settings SETTINGS =
             new PartitionReplica.Settings(700, 150, Integer.MAX_VALUE);
 
-    /** The same object on all nodes that have the entry; two entries with equal content are different. */
+    /** A Raft entry. Entries are compared by identity: all nodes that have an entry share the same object. */
     static final class Entry {
         private final long term;
-        /** Null for a new leader's first entry. */
+        /** The encoded command; null for a new leader's first entry. */
         private final @Nullable ByteBuffer command;
 
         private final List<ByteBuffer> data;
@@ -57,7 +57,7 @@ final class SimulatedReplica implements RaftGroupHandle {
         }
     }
 
-    /** Work of the log thread: write an entry, or truncate the log there. */
+    /** A task of the log thread: write the entry or, if it is null, truncate the log at the index. */
     private record Task(int index, @Nullable Entry entry) {}
 
     final int id;
@@ -98,7 +98,8 @@ final class SimulatedReplica implements RaftGroupHandle {
     }
 
     private PartitionReplica opened() throws IOException {
-        // The real code retries a failed barrier after a delay on another thread; the simulation has neither.
+        // Drop tasks from other threads, such as the delayed retry of a failed barrier: the simulation runs on one
+        // thread and has no timers.
         return PartitionReplica.open(
                 partition,
                 DIRECTORY,
@@ -134,7 +135,9 @@ final class SimulatedReplica implements RaftGroupHandle {
         begin();
     }
 
-    /** Does what the start gate does; everything that was forced must be intact. */
+    /**
+     * Cuts off entries whose data did not reach the disk, as the start gate does. Every forced entry must be intact.
+     */
     private void cutUnfinished(int forced) {
         var files = new PartitionFiles(machine.log());
         for (int index = machine.restored().map(at -> (int) at.index() + 1).orElse(0);

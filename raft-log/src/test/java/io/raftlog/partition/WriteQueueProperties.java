@@ -38,7 +38,8 @@ class WriteQueueProperties {
     }
 
     /**
-     * @param amount number of entries processed or truncated; for a crash, headers lost although their data was forced
+     * @param amount the number of entries to process or truncate; for a crash, the number of entries whose Raft header
+     *     is lost although their data was forced
      */
     record Step(Kind kind, int amount) {}
 
@@ -157,7 +158,7 @@ class WriteQueueProperties {
         }
     }
 
-    /** Ratis' worker: flushes if the next task is not an entry. */
+    /** Processes tasks as Ratis' log worker does, which flushes when the next task is not an entry. */
     private void work(int amount) throws IOException {
         for (int i = 0; i < amount && !tasks.isEmpty(); i++) {
             Task task = tasks.remove(0);

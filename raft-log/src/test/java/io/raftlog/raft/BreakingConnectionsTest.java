@@ -81,7 +81,7 @@ class BreakingConnectionsTest {
                 }
             }
 
-            // A follower that lacks more than a connection can carry would never catch up.
+            // Stop breaking connections: a follower that lacks more than one connection can carry would never catch up.
             relays.forEach(BreakingRelay::heal);
             int total = submitted;
             await().untilAsserted(() -> {

@@ -50,7 +50,7 @@ final class BreakingRelay implements Closeable {
                 open.add(from);
                 relay(from);
             } catch (IOException e) {
-                // Closed, or the server behind it is gone: the client sees the end of the connection.
+                // The relay was closed, or the server behind it is gone. The client sees the end of the connection.
             }
         }
     }

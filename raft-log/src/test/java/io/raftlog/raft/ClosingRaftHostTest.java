@@ -49,8 +49,8 @@ class ClosingRaftHostTest {
     }
 
     /**
-     * After {@link #slow} was called, blocks each flush until its group has stopped applying. A group does that before
-     * it closes its log.
+     * Once {@link #slow} is set, blocks each flush until its group has stopped applying entries, which a group does
+     * before it closes its log.
      */
     private static final class SlowToFlush extends PlainLogMachine {
         private final List<String> seen = new CopyOnWriteArrayList<>();

@@ -17,7 +17,7 @@ class EntryDataIsForcedTest {
     private static final UUID GROUP = new UUID(28, 1);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     /**
-     * Enough for the group to learn that its disk is slow; from then on headers are forced at the same time as data.
+     * Enough entries for the group to learn that its disk is slow, and to force the Raft log and the data in parallel.
      */
     private static final int ENTRIES = 20;
 
@@ -46,7 +46,7 @@ class EntryDataIsForcedTest {
                 .isEmpty();
     }
 
-    /** A single replica: what it applies is committed only because it is on this disk. */
+    /** A state machine with slow flushes. It is the only replica, so an entry commits only once it is on this disk. */
     private static final class SlowDisk extends PlainLogMachine {
         private static final long FORCE_NANOS = Duration.ofMillis(20).toNanos();
 

@@ -17,7 +17,7 @@ public final class LoopbackMembers {
         List<ServerSocket> held = new ArrayList<>();
         List<RaftMember> members = new ArrayList<>();
         try {
-            // All are open before the first is closed, so that the ports differ.
+            // Keep all sockets open until every port is chosen, so that the ports differ.
             for (int nodeId = 1; nodeId <= count; nodeId++) {
                 ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 held.add(socket);

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A group of three begins without the third member. Then its leader fails, and only the third member can give the second
- * one a majority.
+ * A group of three begins without the third member. Then its leader fails, and only the third member can give the
+ * second member a majority.
  */
 class NewReplicaVotesTest {
     private static final UUID GROUP = new UUID(19, 95);
@@ -82,7 +82,7 @@ class NewReplicaVotesTest {
                         candidate.equals(candidateWithEntries) && voteRequests.incrementAndGet() > 0);
         third.addGroup(GROUP, members, ReplicaHistory.UNKNOWN);
 
-        // With its vote, there would be a leader after a pre-vote and a vote.
+        // If the third member's vote counted, two requests would elect a leader: a pre-vote and a vote.
         await().until(() -> voteRequests.get() > 2);
         assertThat(status(second).leader() || status(third).leader()).isFalse();
     }

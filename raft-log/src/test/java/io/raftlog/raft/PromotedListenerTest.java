@@ -87,7 +87,7 @@ class PromotedListenerTest {
                         .isPresent();
             });
             assertThat(appender.times).hasPositiveValue();
-            // Otherwise every later configuration change of this member would be as slow.
+            // Remove the delay, which would otherwise slow every later configuration change of this member.
             members.detachAppender(appender);
             // One of three members is gone, so nothing is committed without the new one.
             hosts.get(1).close();

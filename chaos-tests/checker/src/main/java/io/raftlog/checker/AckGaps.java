@@ -9,25 +9,26 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds periods in which none of a set of sends was acknowledged. n log n.
+ * Finds periods in which none of a set of sends was acknowledged. Runs in O(n log n).
  *
- * <p>A gap lies between two acknowledgements, or at either end: before the first one, from when a send began; after the
- * last one, from when an unacknowledged send began until the last such send failed. A send that never returned
- * creates no gap at the end, and neither does the end of sending.
+ * <p>A gap lies between two acknowledgements, or at either end of the history. A gap at the start lasts from the
+ * beginning of a send to the first acknowledgement. A gap at the end lasts from the beginning of an unacknowledged send
+ * until the last such send failed. There is no gap at the end if a send merely never returned, or if the clients
+ * stopped sending.
  *
  * <p>Immutable.
  */
 final class AckGaps {
     /** Receives each gap. */
     interface Listener {
-        /** Nothing was acknowledged between these times, as the two events show. */
+        /** Reports that no send was acknowledged between {@code from} and {@code to}, as the two events show. */
         void gap(Event before, Event after, long from, long to);
     }
 
     private final List<Operation> sends;
     private final List<Event> acknowledged;
 
-    /** @param sends in the order in which they began */
+    /** @param sends the sends, in the order in which they began */
     AckGaps(List<Operation> sends) {
         this.sends = sends;
         this.acknowledged = sends.stream()
@@ -37,7 +38,7 @@ final class AckGaps {
                 .toList();
     }
 
-    /** Counts all the time between two acknowledgements, whether or not a send was waiting. */
+    /** Reports the whole time between two acknowledgements as a gap, whether or not a send was pending. */
     void all(Listener listener) {
         for (int n = 1; n < acknowledged.size(); n++) {
             Event before = acknowledged.get(n - 1);
@@ -47,7 +48,7 @@ final class AckGaps {
         atBothEnds(listener);
     }
 
-    /** Counts only the time in which a send was waiting. */
+    /** Reports as gaps only the periods in which a send was pending. */
     void whileSendsPending(Listener listener) {
         int waiting = 0;
         for (int n = 1; n < acknowledged.size(); n++) {

@@ -6,7 +6,7 @@ import io.raftlog.checker.facts.Facts;
 import io.raftlog.checker.facts.Trace;
 import java.util.stream.Stream;
 
-/** {@code ack-offset-mismatch}: a record was acknowledged at one offset and read at another. Linear. */
+/** {@code ack-offset-mismatch}: a record was acknowledged at one offset and read at another. Runs in linear time. */
 final class AckOffsets implements Detector {
     @Override
     public Stream<Finding> find(Facts facts, Settings settings) {

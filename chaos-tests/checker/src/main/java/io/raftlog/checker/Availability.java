@@ -14,14 +14,13 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * {@code unavailable}: no send was acknowledged for longer than {@code max_gap}, over all partitions; or in one
- * partition while a send was waiting there and others were acknowledged. Includes the time before the first
- * acknowledgement and after the last, if sends ended with errors (see {@link AckGaps}). n log n.
+ * {@code unavailable}: no send was acknowledged for longer than {@code max_gap}, either in the whole cluster, or in one
+ * partition that had a pending send while sends to other partitions were acknowledged. The time before the first
+ * acknowledgement and after the last counts too, if sends ended with errors (see {@link AckGaps}). Runs in O(n log n).
  *
- * <p>Time without a majority does not count: from a nemesis event with {@code x.majority} false to the next with true.
- * Nor does a send that failed ({@code fail}), unless its error is one of the {@code unavailable_errors}: a healthy
- * cluster would have refused it, too. Sends with {@code x.untimed} are ignored: their client pauses, so its gaps do not
- * measure the cluster.
+ * <p>Time without a healthy majority does not count (see {@link MajorityTime}). A failed send ({@code fail}) counts
+ * only if its error is one of the {@code unavailable_errors}, because a healthy cluster would return the other errors
+ * too. Sends with {@code x.untimed} are ignored: their client pauses, so its gaps do not measure the cluster.
  */
 final class Availability implements Detector {
     @Override

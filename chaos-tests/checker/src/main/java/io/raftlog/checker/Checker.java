@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Checks a history with all detectors. A pure function in n log n, except for the search for an order of topic
- * operations, which is bounded and may give up.
+ * Checks a history with all detectors. The check is a pure function and runs in O(n log n), except for the
+ * linearizability search over topic operations, which is bounded and may give up.
  *
  * <p>Immutable.
  */

@@ -21,12 +21,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group's committed offset only grows, except for commits with {@code x.rewind}. n log n.
+ * Checks that a group's committed offset only grows, except by commits with {@code x.rewind}. A {@code committed}
+ * operation fetches that offset. Runs in O(n log n).
  *
  * <ul>
- *   <li>{@code commit-regress}: a {@code committed} returned a lower offset, or none, although a commit or another such
- *       response with a higher one completed before it began, without a rewind in between
- *   <li>{@code phantom-commit}: it returned an offset that no commit had requested by then, except for failed ones
+ *   <li>{@code commit-regress}: a fetch returned a lower offset, or none, although a commit or another fetch with a
+ *       higher offset had completed before the fetch began, with no rewind in between
+ *   <li>{@code phantom-commit}: a fetch returned an offset that no commit had requested by then; failed commits do not
+ *       count
  * </ul>
  */
 final class CommittedOffsets implements Detector {
@@ -73,7 +75,8 @@ final class CommittedOffsets implements Detector {
      * that begin after its end, unless a rewind may have followed it: one that began before a response arrived, and had
      * not completed when the commit began. A response is a lower bound like a commit.
      *
-     * @param proves whether a response is a lower bound; consequences of a wrong response are not reported
+     * @param proves tests whether a response may serve as a lower bound, so that one wrong response does not cause
+     *     further findings
      */
     private static Stream<Finding> regressions(
             GroupPartition partition, List<Commit> commits, List<Response> responses, Predicate<Response> proves) {
@@ -101,8 +104,8 @@ final class CommittedOffsets implements Detector {
             while (completed < ended.size() && ended.get(completed).operation().precedes(response.operation())) {
                 highest.add(ended.get(completed++));
             }
-            // The bound only grows: a slow earlier response also excuses later ones.
-            // That can hide an anomaly, but never invents one.
+            // seenUntil only grows, so a rewind that overlaps a slow earlier response also excuses later responses.
+            // This can hide an anomaly, but never reports a false one.
             seenUntil = Math.max(seenUntil, response.operation().end());
             while (rewound < rewinds.size() && rewinds.get(rewound).operation().begin() <= seenUntil) {
                 rewindEnds.add(rewinds.get(rewound++));

@@ -17,9 +17,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The final scan of a compacted partition has the last value of each record key ({@code x.k}). Compaction may remove
- * any record that is followed by a later one with the same key. It may remove a tombstone ({@code x.tombstone}), but
- * only after all values before it. The scan must take less than the topic's {@code delete.retention.ms}. n log n.
+ * Checks that the final scan of a compacted partition has the last value of each record key ({@code x.k}). Compaction
+ * may remove any record that is followed by a later record with the same key. It may remove a tombstone
+ * ({@code x.tombstone}), but only after all earlier values of the key. The scan must take less than the topic's
+ * {@code delete.retention.ms}. Runs in O(n log n).
  *
  * <ul>
  *   <li>{@code lost-key}: the scan has neither the last acknowledged value of a key nor a later record of it, and no

@@ -14,9 +14,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code dual-ownership}: two processes held the same partition in the same generation of a group at the same time. A
- * process certainly holds what it {@code joined} with from the end of that operation until the beginning of {@code
- * revoked}, or until it crashes. n log n.
+ * {@code dual-ownership}: two processes owned the same partition in the same generation of a group at the same time. A
+ * process certainly owns the partitions of its {@code joined} operation from the end of that operation until its
+ * {@code revoked} begins, or until the process crashes. Runs in O(n log n).
  */
 final class DualOwnership implements Detector {
     private record Ownership(GroupPartition partition, long generation) {}
@@ -84,7 +84,7 @@ final class DualOwnership implements Detector {
         }
     }
 
-    /** Compares each ownership with the earlier one of another process that ends last. */
+    /** Finds overlapping tenures. Compares each tenure with the earlier tenure of another process that ends last. */
     private static Stream<Finding> overlaps(Ownership ownership, List<Tenure> tenures) {
         tenures.sort(Comparator.comparingLong(Tenure::from));
         var findings = new ArrayList<Finding>();

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 /**
  * {@code duplicate}: one value at several offsets of a partition, acknowledged or read. Allowed only for a producer
  * without idempotence ({@code x.idempotent} is false) whose client retried the send ({@code x.retries} is above zero).
- * Linear.
+ * Runs in linear time.
  */
 final class Duplicates implements Detector {
     @Override

@@ -13,9 +13,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * {@code early-deletion}: a {@code begin} of a topic without retention ({@code x.retention} is false) returned a log
- * start that no {@code trim} had requested by then. Other detectors accept the loss of any record below the log start.
- * n log n.
+ * {@code early-deletion}: in a topic without retention ({@code x.retention} is false), a query for the log start offset
+ * ({@code begin}) returned an offset that no {@code trim} had requested by then. The other detectors accept the loss of
+ * any record below the log start offset. Runs in O(n log n).
  */
 final class EarlyDeletions implements Detector {
     @Override

@@ -28,19 +28,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Exactly-once processing: an input has the output of exactly one transaction if its offset was committed, and none
- * otherwise. Linear.
+ * otherwise. Runs in linear time.
  *
  * <ul>
  *   <li>{@code eos-dup}: the final scan has the outputs of several transactions
- *   <li>{@code eos-loss}: it has none, although the input was committed
- *   <li>{@code torn-txn}: it has an output, although a {@code committed} after the scan shows that the input is not
- *       committed
+ *   <li>{@code eos-loss}: the final scan has no output, although the input was committed
+ *   <li>{@code torn-txn}: the final scan has an output, although a {@code committed} operation after the scan shows
+ *       that the input is not committed
  * </ul>
  *
- * <p>Checks transactions with {@code x.from}, which has for each send its input as {@code [key,offset]}. An input was
- * committed if a successful transaction has polled it, and a later offset in {@code x.commit}; or if the last {@code
- * committed} of its group {@code x.g} returned a later offset. So it does not matter whether a client knows how its
- * transaction has ended.
+ * <p>Only transactions with {@code x.from} are checked; that detail names the input of each send as
+ * {@code [key,offset]}. An input counts as committed if a successful transaction polled it and has a later offset in
+ * {@code x.commit}, or if the last {@code committed} operation of the group {@code x.g} returned a later offset. So the
+ * check also works if a client does not know the outcome of its transaction.
  */
 final class ExactlyOnce implements Detector {
     private record Input(GroupPartition from, long offset) {}
@@ -52,7 +52,7 @@ final class ExactlyOnce implements Detector {
         final List<Event> committed = new ArrayList<>();
 
         boolean scannedAfterwards = true;
-        /** When the final scans of its outputs ended. */
+        /** The time at which the final scans of the input's output partitions ended. */
         long scanned = Long.MIN_VALUE;
     }
 

@@ -10,7 +10,7 @@ import java.util.List;
  *
  * @param place the partition, group or topic, or another subject
  * @param what a sentence with the values, offsets and events
- * @param events the events that show it
+ * @param events the events that prove the anomaly
  */
 public record Finding(Anomaly anomaly, String place, String what, List<Event> events) {
     public Finding {

@@ -25,11 +25,11 @@ import java.util.stream.Stream;
 
 /**
  * {@code group-skip}: the group of {@code group_check} has committed past a record that was never delivered to any of
- * its members. Only for groups that commit after processing. Linear.
+ * its members. Only for groups that commit after processing. Runs in linear time.
  *
- * <p>The final offset is the last result of {@code committed}, or else the highest successful commit. Deliveries are
- * polls with any outcome by processes that acted as members of the group, or name it in {@code x.g}; if there are none
- * of these, all polls.
+ * <p>The group's final offset is the last result of {@code committed}, or else the highest successful commit. A record
+ * counts as delivered if a poll with any outcome returned it to a process that acted as a member of the group, or that
+ * names the group in {@code x.g}. If there is no such process, all polls count.
  */
 final class GroupSkips implements Detector {
     @Override

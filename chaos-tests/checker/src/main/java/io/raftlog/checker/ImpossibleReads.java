@@ -12,14 +12,14 @@ import io.raftlog.history.Operation;
 import java.util.stream.Stream;
 
 /**
- * Finds values that could not have been read, in polls with any outcome. Linear.
+ * Finds values that could not have been read, in polls with any outcome. Runs in linear time.
  *
  * <ul>
- *   <li>{@code phantom}: it was never sent to this partition, or its checksum is wrong
- *   <li>{@code aborted-read}: all sends of it failed for certain. Also found if a client reports an unknown outcome as
- *       a failure
- *   <li>{@code future-read}: its first read completed before its first send began. This is impossible: the recorder or
- *       its clock is broken
+ *   <li>{@code phantom}: the value was never sent to this partition, or its checksum is wrong
+ *   <li>{@code aborted-read}: all sends of the value definitely failed. This is also reported if a client mistakes an
+ *       unknown outcome for a failure
+ *   <li>{@code future-read}: the first read of the value completed before its first send began. This is impossible, so
+ *       the recorder or its clock is broken
  * </ul>
  */
 final class ImpossibleReads implements Detector {

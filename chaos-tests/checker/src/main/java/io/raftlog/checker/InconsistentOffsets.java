@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * {@code inconsistent-offsets}: different values were acknowledged or read at the same offset. Never allowed. One
- * finding per offset; linear, because the log is sorted already.
+ * {@code inconsistent-offsets}: different values were acknowledged or read at the same offset, which is never allowed.
+ * Reports one finding per offset. Runs in linear time, because the placements are sorted already.
  */
 final class InconsistentOffsets implements Detector {
     @Override
@@ -40,7 +40,7 @@ final class InconsistentOffsets implements Detector {
         return findings.stream();
     }
 
-    /** A value occurs only once per offset, so these are different ones. */
+    /** Describes the conflict at one offset. A value is placed only once per offset, so all these values differ. */
     private static Finding finding(String key, List<RecordPlacement> sameOffset) {
         List<Trace> traces = sameOffset.stream()
                 .map(RecordPlacement::trace)

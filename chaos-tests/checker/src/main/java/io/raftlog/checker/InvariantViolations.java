@@ -28,7 +28,7 @@ public final class InvariantViolations {
 
     private InvariantViolations() {}
 
-    /** The first of these texts that occurs in {@code text}. */
+    /** Returns the first of the {@code MARKERS} that occurs in {@code text}. */
     public static Optional<String> in(String text) {
         return MARKERS.stream().filter(text::contains).findFirst();
     }

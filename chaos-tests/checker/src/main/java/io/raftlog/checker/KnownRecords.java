@@ -30,7 +30,7 @@ final class KnownRecords {
     private final TreeMap<Long, Observation> highest = new TreeMap<>();
 
     private final TreeMap<Long, Observation> byTime = new TreeMap<>();
-    /** By the start of a send: the first record that became known of those sent then or later. */
+    /** Maps the start time of a send to the record that became known first among those sent at that time or later. */
     private final TreeMap<Long, Observation> bySend = new TreeMap<>();
 
     private KnownRecords() {}
@@ -76,7 +76,7 @@ final class KnownRecords {
         bySend.put(begin, first ? observation : later.getValue());
     }
 
-    /** Must be called in the order of time. */
+    /** Adds an observation. Observations must be added in chronological order. */
     private void add(Observation observation) {
         if (highest.isEmpty() || observation.offset() > highest.lastKey()) {
             highest.put(observation.offset(), observation);
@@ -89,7 +89,7 @@ final class KnownRecords {
         return Optional.ofNullable(highest.higherEntry(offset)).map(Map.Entry::getValue);
     }
 
-    /** The first record that became known of those sent after this time. */
+    /** Of the records sent after this time, returns the one that became known first. */
     Optional<Observation> sentAfter(long time) {
         return Optional.ofNullable(bySend.higherEntry(time)).map(Map.Entry::getValue);
     }

@@ -16,13 +16,14 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Checks whether a partition is linearizable: {@code realtime-inversion} for a send, {@code stale-end-offset} for an
- * {@code end} that misses an operation which completed before it began. Complete without a search, because values are
- * unique and offsets are a total order: an append at offset o has position 2o + 1, an end offset e position 2e. Ignores
- * sends in transactions, whose order is that of the commit. n log n.
+ * Checks that each partition is linearizable. A send that is ordered before an operation which completed before the
+ * send began is a {@code realtime-inversion}; an end offset query ({@code end}) with that fault is a
+ * {@code stale-end-offset}. No search is needed, because values are unique and offsets are totally ordered: an append
+ * at offset o gets position 2o + 1, and an end offset e gets position 2e. Sends in transactions are ignored, because
+ * their commit determines their order. Runs in O(n log n).
  *
- * <p>A send with an unknown outcome counts where it was read: it must not lie before operations that completed before
- * it began, but requires nothing of later ones.
+ * <p>A send with an unknown outcome is placed at the offset at which its value was read. It must follow the operations
+ * that completed before it began, but does not constrain later operations.
  */
 final class Linearizability implements Detector {
     /** Higher offsets would overflow the position; no log has them. */
@@ -48,7 +49,7 @@ final class Linearizability implements Detector {
         return findings.stream();
     }
 
-    /** The acknowledged offset; otherwise the last one at which it was read, which could be its position. */
+    /** The offset of a write: the acknowledged offset, or else the highest offset at which its value was read. */
     private static OptionalLong append(Facts facts, Operation send, MicroOp.Write write) {
         if (send.isOk() && write instanceof MicroOp.Sent sent) {
             return OptionalLong.of(sent.offset());

@@ -14,15 +14,15 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * Finds records that were lost. Linear. Offsets below the start of the log are ignored, because those records may have
- * been deleted. Compacted partitions are left to {@link CompactedKeys}.
+ * Finds records that were lost. Runs in linear time. Offsets below the start of the log are ignored, because those
+ * records may have been deleted. Compacted partitions are left to {@link CompactedKeys}.
  *
  * <ul>
- *   <li>{@code lost-acked}: its send had succeeded before the final scan began, which does not contain it
- *   <li>{@code vanished-read}: it was read before the final scan began, which does not contain it. Ignores values whose
- *       send failed, or that were never sent: these should not have been read at all
- *   <li>{@code lost-write}: it was written and never read, although a value at its offset or above was read. Needs no
- *       final scan, so it also finds losses in a run that crashed
+ *   <li>{@code lost-acked}: a record was acknowledged before the final scan began, but is not in the scan
+ *   <li>{@code vanished-read}: a record was read before the final scan began, but is not in the scan. Values whose send
+ *       failed, or that were never sent, are ignored: they should not have been read at all
+ *   <li>{@code lost-write}: a record was written and never read, although a value at its offset or above was read. This
+ *       check needs no final scan, so it also finds losses in a run that crashed
  * </ul>
  */
 final class Losses implements Detector {
@@ -81,7 +81,8 @@ final class Losses implements Detector {
         }
         long start = partition.scan().map(Scan::start).orElse(settings.logStart(partition.key()));
         return partition.traces().stream()
-                // With an offset but no reader, it was acknowledged, or another value of the same operation proves it.
+                // An unread value has an offset if it was acknowledged, or if a read of another value proves that its
+                // operation happened.
                 .filter(trace -> trace.offsetCount() > 0 && trace.firstReader().isEmpty())
                 .filter(trace -> trace.lastOffset().orElseThrow() <= highestRead.getAsLong())
                 .filter(trace -> !isBelow(trace, start))

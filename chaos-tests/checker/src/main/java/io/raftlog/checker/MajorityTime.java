@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The time in which a majority of nodes was healthy, by nemesis events with {@code x.majority}; without such events,
- * all of it.
+ * The periods in which a majority of nodes was healthy, according to the nemesis events with {@code x.majority}.
+ * Without such events, a majority counts as healthy all the time.
  *
  * <p>Immutable.
  */

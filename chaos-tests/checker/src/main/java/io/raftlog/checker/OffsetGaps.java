@@ -10,9 +10,9 @@ import java.util.ArrayList;
 import java.util.stream.Stream;
 
 /**
- * {@code offset-gap}: the final scan does not contain every offset from the start of the log on. Not checked if {@code
- * gapless} is off, in compacted partitions, nor in those with transactions, whose control records take offsets. One
- * finding per gap; n log n.
+ * {@code offset-gap}: the final scan does not contain every offset from the log start offset on. The check is skipped
+ * if {@code gapless} is off, in compacted partitions, and in partitions with transactions, whose control records take
+ * offsets. Reports one finding per gap. Runs in O(n log n).
  */
 final class OffsetGaps implements Detector {
     @Override

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * {@code poll-skip} and {@code nonmonotonic-poll}: a poll does not continue after the last record of the previous
  * successful poll of the process, under the same assignment. After a poll that failed or has an unknown outcome, the
  * next one must continue from the same position. Not checked if a group assigns the partitions (other detectors do
- * that), nor for partitions in {@code x.rebalance}. Logarithmic time for each partition of each poll.
+ * that), nor for partitions in {@code x.rebalance}. Takes logarithmic time for each partition of each poll.
  */
 final class OrderBetweenPolls implements Detector {
     @Override
@@ -26,7 +26,7 @@ final class OrderBetweenPolls implements Detector {
         var positions = new ReadPositions();
         for (Operation operation : facts.operations()) {
             positions.update(operation);
-            // This includes partitions without records: other members may have read them meanwhile.
+            // Also forget rebalanced partitions that returned no records: other members may have read them meanwhile.
             List<?> rebalanced = operation.source("rebalance").list("rebalance");
             rebalanced.forEach(key -> positions.forget(operation, key.toString()));
             if (operation.isOk() && (operation.is("poll") || operation.is("txn"))) {

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /**
  * {@code int-poll-skip} and {@code int-nonmonotonic-poll}: consecutive records of one poll, with any outcome, that skip
  * records or go back. Allowed for partitions in the operation's {@code x.rebalance}, which were assigned or revoked
- * meanwhile. Logarithmic time for each record.
+ * meanwhile. Takes logarithmic time for each record.
  */
 final class OrderWithinPolls implements Detector {
     @Override

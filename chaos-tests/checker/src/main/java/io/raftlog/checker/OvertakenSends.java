@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 /**
  * {@code overtaken-send}: one leader appended an earlier and a later request of one connection ({@code x.conn}), but
  * not a request between them. A producer without idempotence sends that one again, and it is appended after the later
- * one. Linear, times the number of leader epochs.
+ * one. Takes time proportional to the sends times the leader epochs.
  *
  * <p>Faults reorder the records of such a producer in any cluster, so these are allowed: a request on another
  * connection, a change of the leader epoch between the two appends ({@code x.epochs} of the final scan), and a refusal

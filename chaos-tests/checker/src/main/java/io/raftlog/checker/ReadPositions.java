@@ -9,8 +9,8 @@ import java.util.Optional;
 
 /**
  * The position of each process in each partition, under its current assignment. {@code assign}, {@code subscribe},
- * {@code seek} and {@code crash} reset it, with any outcome. Partitions of a group move between its members, so a
- * process that has subscribed or joined has no positions here.
+ * {@code seek} and {@code crash} reset the position, whatever their outcome. The partitions of a group move between its
+ * members, so no positions are tracked for a process that has subscribed or joined.
  *
  * <p>Operations must be added in the order in which they began. Confined to one thread.
  */
@@ -66,7 +66,7 @@ final class ReadPositions {
         }
     }
 
-    /** The position is unknown from now on. */
+    /** Makes the position of the poll's process in this partition unknown. */
     void forget(Operation poll, String key) {
         reader(poll).positions.remove(key);
     }

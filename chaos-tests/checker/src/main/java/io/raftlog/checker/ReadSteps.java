@@ -7,8 +7,9 @@ import java.util.OptionalInt;
 /**
  * Classifies the step of a reader from one record of a partition to the next, in the partition's order.
  *
- * <p>A step skips records if the offset grows by more than one. It goes back if the (first) offset of the value is the
- * same or lower. So a value at two offsets counts as seen twice, and the record after the second is no gap.
+ * <p>A step skips records if the index in the partition's order grows by more than one. It goes back if the first
+ * offset of the new value is not above the previous offset. So reading the second copy of a duplicated value counts as
+ * going back, and the record after that copy does not count as a skip.
  */
 final class ReadSteps {
 

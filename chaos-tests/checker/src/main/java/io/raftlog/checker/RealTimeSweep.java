@@ -8,12 +8,12 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds operations with a lower position than one that completed before they began.
+ * Finds each operation whose position is lower than that of an operation which completed before it began.
  *
  * <p>Positions are a total preorder, and real time is an interval order. A cycle in their union must contain a
  * real-time edge X → Y with position(X) above position(Y); without one, there is an order of all operations that agrees
  * with both. So it is enough to check pairs, and of all operations that completed before Y began, only the one with the
- * highest position. n log n for sorting.
+ * highest position. Sorting takes O(n log n).
  */
 final class RealTimeSweep {
     /** An operation, and the position of its effect. */
@@ -22,9 +22,9 @@ final class RealTimeSweep {
     private RealTimeSweep() {}
 
     /**
-     * Reports for each of {@code later} the highest of {@code earlier} that completed before it began, if that is above
-     * it. An operation that ends when another begins is concurrent with it. One that never ended, or has an unknown
-     * outcome, precedes no other.
+     * For each effect in {@code later}, finds the highest effect in {@code earlier} that completed before it began, and
+     * reports the pair if the earlier effect has the higher position. An operation that ends at the moment when another
+     * begins is concurrent with it. An operation that never ended, or has an unknown outcome, precedes no other.
      */
     static void inversions(List<Effect> earlier, List<Effect> later, BiConsumer<Effect, Effect> listener) {
         var ends = new ArrayList<>(earlier);

@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * {@code realtime-lag}: a poll returned nothing of a partition, although a record after the process's position had been
  * known for longer than {@code lag_bound} when the poll began. Checked only after the last fault, and only if the bound
- * is set. Logarithmic time for each partition that a poll's process reads.
+ * is set. Takes logarithmic time for each partition that a poll's process reads.
  *
  * <ul>
- *   <li>a poll that returned nothing at all had no reason to omit the partition
+ *   <li>a poll that returned no records at all always counts, because it had no reason to omit the partition
  *   <li>a poll that returned records of other partitions may have been full, or early. It counts only if the process
  *       has been polling for longer than the bound since the record was known, and each of these polls returned
  *       everything that was known elsewhere when it began
@@ -40,16 +40,17 @@ final class RealtimeLag implements Detector {
 
     /** The state of a process besides its positions. */
     private static final class Reader {
-        /** The start times of its latest polls that returned everything known of the partitions they returned. */
+        /** The start times of the process's latest complete polls (see {@code isComplete}). */
         final List<Long> completePolls = new ArrayList<>();
         /**
-         * Assigned partitions that have returned no records, with the time since which the position is fixed, or null.
+         * The assigned partitions that have returned no records yet. Each maps to the time by which the process had
+         * certainly chosen its start position there, or to null if that is not known yet.
          */
         final Map<String, @Nullable Long> unread = new HashMap<>();
 
         long assigned;
 
-        /** The first of these polls that began after this time. */
+        /** The start time of the first complete poll that began after this time. */
         Optional<Long> firstAfter(long time) {
             int low = 0;
             int high = completePolls.size();
@@ -177,8 +178,8 @@ final class RealtimeLag implements Detector {
         }
 
         /**
-         * Whether the poll returned everything that was known when it began, for each partition that it returned
-         * anything of.
+         * Whether the poll is complete: in each partition for which it returned records, it reached the highest offset
+         * that was known when it began.
          */
         private boolean isComplete(Operation poll) {
             return poll.polls().stream()

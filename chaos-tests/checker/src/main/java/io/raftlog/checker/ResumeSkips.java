@@ -17,13 +17,14 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * {@code resume-skip}: a group that resumes from its committed offset skipped a record that still existed. Checks
- * groups of one member whose commits name its position, and its {@code auto.offset.reset} in {@code x.reset}. n log n.
+ * {@code resume-skip}: a group that resumed from its committed offset skipped a record that still existed. Only groups
+ * of one member are checked, whose commits carry the member's position, and its {@code auto.offset.reset} in
+ * {@code x.reset}. Runs in O(n log n).
  *
- * <p>The log start only grows, so the first {@code begin} after a commit shows what may have been deleted when the
- * member took that position. Those records may be skipped. With {@code latest} all records may be skipped, but only if
- * the group had no committed offset, or if that was below the log start. A commit that no {@code begin} follows is not
- * checked.
+ * <p>The log start offset only grows, so the first query for it ({@code begin}) after a commit shows which records may
+ * have been deleted when the member took that position. Those records may be skipped. With {@code latest} all records
+ * may be skipped, but only if the group had no committed offset, or one below the log start offset. A commit that no
+ * {@code begin} follows is not checked.
  */
 final class ResumeSkips implements Detector {
     private static final long NO_OFFSET = -1;
@@ -96,7 +97,9 @@ final class ResumeSkips implements Detector {
         return delivered;
     }
 
-    /** By partition and by the time at which a {@code begin} began: the highest log start returned until then. */
+    /**
+     * For each partition, maps the start time of each {@code begin} to the highest log start offset returned so far.
+     */
     private static Map<String, NavigableMap<Long, Long>> starts(Facts facts) {
         Map<String, NavigableMap<Long, Long>> starts = new HashMap<>();
         Map<String, Long> highest = new HashMap<>();

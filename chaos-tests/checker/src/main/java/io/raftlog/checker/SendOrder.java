@@ -18,8 +18,8 @@ import java.util.OptionalInt;
 import java.util.stream.Stream;
 
 /**
- * The records of a producer are in the order in which it sent them, in each partition. Linear, except for sorting the
- * operations of pipelined producers.
+ * Checks that in each partition the records of a producer are in the order in which it sent them. Runs in linear time,
+ * except for sorting the operations of pipelined producers.
  *
  * <ul>
  *   <li>{@code int-nonmonotonic-send}: a later send of one operation lies at or before an earlier one
@@ -32,7 +32,10 @@ import java.util.stream.Stream;
  * normal, in transactions too.
  */
 final class SendOrder implements Detector {
-    /** A send and its offsets: {@code first} is used if it is the earlier of two, {@code last} if it is the later. */
+    /**
+     * A send, with the indexes of its value's first and last offset in the partition's order. When two sends are
+     * compared, the earlier send uses {@code first} and the later send uses {@code last}.
+     */
     private record Placed(Operation operation, MicroOp.Write write, int first, int last) {}
 
     @Override

@@ -76,7 +76,7 @@ public record Settings(
     /**
      * Parses a JSON object with the names above.
      *
-     * @throws IllegalArgumentException saying what is wrong with it
+     * @throws IllegalArgumentException if the settings are invalid; the message says why
      */
     public static Settings parse(String json) {
         JsonNode fields = readObject(json);

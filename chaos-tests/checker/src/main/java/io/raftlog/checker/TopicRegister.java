@@ -21,7 +21,7 @@ import java.util.Set;
  * <p>Confined to one thread.
  */
 final class TopicRegister {
-    /** Longer histories of one name are undecided. */
+    /** The search is skipped, and the result undecided, if a name has more operations than this. */
     static final int MAX_OPERATIONS = 300;
 
     /** A search of this size takes seconds, and some tens of megabytes. */
@@ -36,7 +36,8 @@ final class TopicRegister {
     /**
      * An operation on the name.
      *
-     * @param id created, deleted or described; empty if it is unknown, or if a description found no topic
+     * @param id the topic id that was created, deleted or described; empty if it is unknown, or if {@code describe}
+     *     found no topic
      */
     record Step(Operation operation, Optional<String> id) {
         boolean mustHappen() {
@@ -44,7 +45,7 @@ final class TopicRegister {
         }
     }
 
-    /** The operations that are in order so far, and the content of the register after them. */
+    /** The operations that are linearized so far, and the content of the register after them. */
     private record State(BitSet done, Optional<String> id) {}
 
     /** Stands for an id that no response contained. */
@@ -61,7 +62,10 @@ final class TopicRegister {
         this.unclaimedIds = unclaimedIds(steps);
     }
 
-    /** Ids that were seen, but not returned by any creation: one with an unknown outcome may have created them. */
+    /**
+     * The ids that were seen but that no {@code create} returned. A {@code create} with an unknown outcome may have
+     * produced them.
+     */
     private static List<String> unclaimedIds(List<Step> steps) {
         var seen = new LinkedHashSet<String>();
         steps.forEach(step -> step.id().ifPresent(seen::add));
@@ -109,7 +113,10 @@ final class TopicRegister {
         return false;
     }
 
-    /** The first end of the remaining operations that must happen: nothing that began later can come before it. */
+    /**
+     * The earliest end time of the remaining successful operations. No operation that began later can be linearized
+     * next.
+     */
     private long firstEnd(BitSet done) {
         long first = Long.MAX_VALUE;
         for (int n = done.nextClearBit(0); n < steps.size(); n = done.nextClearBit(n + 1)) {

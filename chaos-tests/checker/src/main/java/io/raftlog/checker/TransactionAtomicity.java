@@ -19,12 +19,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A transaction is atomic, and invisible before it is committed. Linear.
+ * Checks that a transaction is atomic, and invisible before it is committed. Runs in linear time.
  *
  * <ul>
- *   <li>{@code torn-txn}: the final scan contains some of its sends, but not all. This holds for any outcome, known or
- *       not. Checked if the transaction completed before the scan began, or never returned
- *   <li>{@code precommitted-read}: one of its polls returned a value that it sends itself
+ *   <li>{@code torn-txn}: the final scan contains some sends of a transaction, but not all. This is wrong whatever the
+ *       outcome. Only transactions that completed before the scan began, or never returned, are checked
+ *   <li>{@code precommitted-read}: a poll of a transaction returned a value that the same transaction sends
  * </ul>
  */
 final class TransactionAtomicity implements Detector {

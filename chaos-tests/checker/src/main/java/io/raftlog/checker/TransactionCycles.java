@@ -21,10 +21,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * {@code G1c}: transactions that read from each other in a cycle, so that none of them can have been first; {@code
- * G1c-process} and {@code G1c-realtime} if the cycle needs the order of one process, or real-time order. A cycle is
- * reported once, under the first of these names. Never allowed. Cycles in the order of writes (G0) are allowed, so
- * there are no such edges. Linear in edges, n log n for real time.
+ * {@code G1c}: transactions read from each other in a cycle, so that none of them can have been first. The anomaly is
+ * {@code G1c-process} or {@code G1c-realtime} if the cycle needs edges of process order or of real-time order. A cycle
+ * is reported once, under the first of these names that applies. Write cycles (G0) are allowed, so the graph has no
+ * write-write edges. Runs in time linear in the edges, and in O(n log n) for real-time order.
  *
  * <p>A transaction that reads its own writes, and a read before the send, have detectors of their own and create no
  * edges.

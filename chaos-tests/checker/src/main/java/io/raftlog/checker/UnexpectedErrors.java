@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds errors that clients got, and defects that nodes logged. Linear.
+ * Finds errors that clients got, and defects that nodes logged. Runs in linear time.
  *
  * <ul>
  *   <li>{@code unclassified-error}: a completion whose {@code x.err} is none of the {@code known_errors}
@@ -95,8 +95,8 @@ final class UnexpectedErrors implements Detector {
     }
 
     /**
-     * Remembers for each replica the first status since which it has applied nothing although there were committed
-     * entries.
+     * Detects a zombie replica. {@code stalledSince} holds, for each replica, the first status since which the replica
+     * has applied nothing although there were committed entries.
      */
     private static Optional<Finding> zombie(Event status, Map<String, Event> stalledSince, long bound) {
         Details now = status.details();

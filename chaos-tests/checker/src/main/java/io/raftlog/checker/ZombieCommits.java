@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /**
  * {@code zombie-commit}: a commit succeeded although its member had been replaced before it began. Generations are used
- * as positions for {@link RealTimeSweep}. n log n.
+ * as positions for {@link RealTimeSweep}. Runs in O(n log n).
  *
  * <ul>
  *   <li>a commit with {@code x.gen}, in a group whose members change generations together: another member had joined a

@@ -13,12 +13,12 @@ public final class BadHistoryException extends RuntimeException {
         this.column = column;
     }
 
-    /** Counted from 1. */
+    /** The line of the error, counted from 1. */
     public long line() {
         return line;
     }
 
-    /** Counted from 1, in characters. */
+    /** The column of the error, counted in characters from 1. */
     public long column() {
         return column;
     }

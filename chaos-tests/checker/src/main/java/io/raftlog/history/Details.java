@@ -12,20 +12,26 @@ import org.jspecify.annotations.Nullable;
  * Additional details of an event, by name: the field {@code x}.
  *
  * <pre>
- *   pid, epoch, seq    of the producer                prog        position in that producer's program, over its processes
- *   node               that responded                 err, why    the name of the error, and its message
- *   g, gen             consumer group, generation     rewind      true: this commit may go back
- *   memberEpoch        of a commit: its member's own generation, if members change generations separately
- *   rebalance          partitions assigned or revoked during the poll
- *   idempotent         false: no idempotence          retries     the number of retries by the client
- *   commit             of a txn: {key:offset} committed with it   from  of a txn: for each send its input as [key,offset]
- *   id                 of a topic                     majority    of a nemesis event: whether a majority is healthy from now on
- *   k, tombstone       of a send to a compacted partition: its record key; true if it deletes the key
- *   conn               of a send that is one request and is never repeated: its connection
- *   untimed            true: this send does not measure availability
- *   epochs             of a final: {key:[offset,…]}, the first record of each leader epoch
- *   reset              of a commit: the member's auto.offset.reset, earliest or latest
- *   retention          of a begin: false if only a trim deletes records
+ *   pid, epoch, seq  the producer's id, epoch and sequence number
+ *   prog             the operation's position in the producer's program, counted over all its processes
+ *   node             the node that responded
+ *   err, why         the name of the error, and its message
+ *   g, gen           the consumer group, and its generation
+ *   rewind           true if this commit may move the offset back
+ *   memberEpoch      in a commit: the member's own generation, if members change generations separately
+ *   rebalance        the partitions that were assigned or revoked during the poll
+ *   idempotent       false if the producer is not idempotent
+ *   retries          the number of retries by the client
+ *   commit           in a txn: the offsets committed with the transaction, as {key:offset}
+ *   from             in a txn: the input of each send, as [key,offset]
+ *   id               the topic id
+ *   majority         in a nemesis event: whether a majority of nodes is healthy from now on
+ *   k, tombstone     in a send to a compacted partition: the record key, and whether the record deletes it
+ *   conn             in a send that is one request and is never retried: the number of its connection
+ *   untimed          true if the availability check must ignore this send
+ *   epochs           in a final scan: the first offset of each leader epoch, as {key:[offset,…]}
+ *   reset            in a commit: the member's auto.offset.reset, earliest or latest
+ *   retention        in a begin: false if only a trim deletes records
  * </pre>
  *
  * <p>Immutable.
@@ -78,12 +84,12 @@ public final class Details {
         return field(name) instanceof Boolean flag ? Optional.of(flag) : Optional.empty();
     }
 
-    /** The elements of a list; empty if it is missing. */
+    /** The elements of the list with this name; empty if there is no such list. */
     public List<?> list(String name) {
         return field(name) instanceof List<?> list ? list : List.of();
     }
 
-    /** The fields of an object; empty if it is missing. */
+    /** The fields of the object with this name; empty if there is no such object. */
     public Map<?, ?> object(String name) {
         return field(name) instanceof Map<?, ?> map ? map : Map.of();
     }

@@ -5,8 +5,8 @@ import java.util.Objects;
 /**
  * One line of a history.
  *
- * @param index its number in the history, increasing
- * @param time by the recorder's monotonic clock, in nanoseconds unless the history uses another unit
+ * @param index the event's number, which increases through the history
+ * @param time the time on the recorder's monotonic clock, in nanoseconds unless the history uses another unit
  * @param process the client process; -1 for the nemesis
  * @param function the name of the operation, as {@code send}
  */
@@ -19,7 +19,7 @@ public record Event(
         Objects.requireNonNull(details);
     }
 
-    /** For messages: {@code ok send #19}. */
+    /** A short name for messages, such as {@code ok send #19}. */
     public String title() {
         return type.label() + " " + function + " #" + index;
     }

@@ -8,12 +8,12 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The subject of an event: the field {@code v}.
+ * The payload of an event: the field {@code v}.
  *
  * <p>Immutable.
  */
 public sealed interface EventPayload {
-    /** For events without a subject. */
+    /** The payload of events that carry no data. */
     EventPayload NOTHING = new Nothing();
 
     static EventPayload of(MicroOp... steps) {
@@ -24,32 +24,32 @@ public sealed interface EventPayload {
         return new Steps(steps);
     }
 
-    /** For {@code commit}, {@code committed}, {@code begin} and {@code end}. */
+    /** Creates the payload of {@code commit}, {@code committed}, {@code begin} and {@code end}. */
     static EventPayload offset(String key, long offset) {
         return new Offsets(Map.of(key, OptionalLong.of(offset)));
     }
 
-    /** For {@code assign}, {@code subscribe}, {@code seek}, {@code joined} and {@code revoked}. */
+    /** Creates the payload of {@code assign}, {@code subscribe}, {@code seek}, {@code joined} and {@code revoked}. */
     static EventPayload keys(List<String> keys) {
         return new Keys(keys);
     }
 
-    /** For {@code create}, {@code delete} and {@code describe}: a topic with its id. */
+    /** Creates the payload of {@code create}, {@code delete} and {@code describe} for a topic with a known id. */
     static EventPayload topic(String name, String id) {
         return new Topics(Map.of(name, Optional.of(id)));
     }
 
-    /** For {@code create}, {@code delete} and {@code describe}: a topic without an id, or that does not exist. */
+    /** Like {@link #topic(String, String)}, for a topic that does not exist or whose id is unknown. */
     static EventPayload topic(String name) {
         return new Topics(Map.of(name, Optional.empty()));
     }
 
-    /** Any maps, lists, strings, numbers and booleans. */
+    /** Creates a payload from any maps, lists, strings, numbers and booleans. */
     static EventPayload json(Object json) {
         return new Other(PlainJson.copy(json));
     }
 
-    /** For {@code send}, {@code poll}, {@code txn}, {@code final} and {@code dump}. */
+    /** The payload of {@code send}, {@code poll}, {@code txn}, {@code final} and {@code dump}. */
     record Steps(List<MicroOp> steps) implements EventPayload {
         public Steps {
             steps = List.copyOf(steps);
@@ -70,7 +70,7 @@ public sealed interface EventPayload {
         }
     }
 
-    /** Topics by name, with their ids; empty if there is none. */
+    /** Topic ids by topic name. An id is empty if it is unknown or the topic does not exist. */
     record Topics(Map<String, Optional<String>> ids) implements EventPayload {
         public Topics {
             ids = Collections.unmodifiableMap(new LinkedHashMap<>(ids));

@@ -13,7 +13,7 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one event from JSON, in either form.
+ * Reads one event from JSON, in the recorded form or the short form.
  *
  * <p>Confined to one thread.
  */
@@ -39,7 +39,7 @@ final class EventReader {
         return event;
     }
 
-    /** {@code [t,p,type,f,value,extra?]}, after the first bracket. */
+    /** Reads the short form {@code [t,p,type,f,value,extra?]}. The current token must be its opening bracket. */
     Event readShort() throws IOException {
         expect(JsonToken.START_ARRAY, "an event, as [t,p,type,f,value] or {\"i\":…,\"t\":…,…}");
         in.nextToken();
@@ -264,7 +264,7 @@ final class EventReader {
 
     private List<String> keys() throws IOException {
         if (in.currentToken() == JsonToken.START_OBJECT) {
-            // With start offsets, which are ignored.
+            // The object form maps each key to a start offset, which is ignored.
             return List.copyOf(offsets().keySet());
         }
         expect(JsonToken.START_ARRAY, "a list of keys, as [\"orders/0\"]");

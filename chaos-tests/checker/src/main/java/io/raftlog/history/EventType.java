@@ -5,13 +5,13 @@ import java.util.Optional;
 
 /** What an event says about its operation. */
 public enum EventType {
-    /** It is about to begin. */
+    /** The operation is about to begin. */
     INVOKE,
-    /** It definitely happened. */
+    /** The operation definitely happened. */
     OK,
-    /** It certainly did not happen, and never will. */
+    /** The operation definitely did not happen, and never will. */
     FAIL,
-    /** The outcome is unknown: it may have happened, or may still happen. */
+    /** The outcome is unknown: the operation may have happened, or may still happen. */
     INFO,
     /** Not an operation, but a fault or an observation about the cluster. */
     NEMESIS;
@@ -23,7 +23,7 @@ public enum EventType {
         return label;
     }
 
-    /** Whether it ends an operation. */
+    /** Whether an event of this type ends an operation. */
     public boolean isCompletion() {
         return this == OK || this == FAIL || this == INFO;
     }

@@ -34,7 +34,7 @@ public final class EventWriter {
         return "{\"i\":" + index + ",\"t\":" + time + "," + fields.substring(1);
     }
 
-    /** An event without number and time. */
+    /** Formats an event as a JSON object without its index and time. */
     static String fields(long process, EventType type, String function, EventPayload payload, Details details) {
         return toJson(out -> {
             out.writeStartObject();

@@ -72,7 +72,7 @@ public final class History {
 
         private boolean sorted = true;
 
-        /** @throws IllegalArgumentException if it is inconsistent with the events so far; then it is not added */
+        /** @throws IllegalArgumentException if the event is inconsistent with the events so far; it is not added */
         public Builder add(Event event) {
             if (!events.isEmpty()) {
                 Event before = events.get(events.size() - 1);
@@ -80,7 +80,8 @@ public final class History {
                 sorted &= event.time() >= before.time();
             }
             if (event.type() == EventType.INVOKE) {
-                // A process may begin another operation without the end of the last one, whose outcome is unknown then.
+                // A process may begin an operation before its last one has completed. The outcome of the last one is
+                // then unknown.
                 pending.put(event.process(), operations.size());
                 operations.add(new Operation(event, null));
             } else if (event.type().isCompletion()) {

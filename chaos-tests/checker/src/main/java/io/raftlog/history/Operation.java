@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable.
  *
- * @param completion null if it never returned
+ * @param completion the event that ended the operation; null if the operation never returned
  */
 public record Operation(Event invoke, @Nullable Event completion) {
     public String function() {
@@ -28,7 +28,7 @@ public record Operation(Event invoke, @Nullable Event completion) {
         return invoke.process();
     }
 
-    /** {@link EventType#INFO} also if it never returned. */
+    /** The type of the completion, or {@link EventType#INFO} if the operation never returned. */
     public EventType outcome() {
         return completion == null ? EventType.INFO : completion.type();
     }
@@ -45,7 +45,9 @@ public record Operation(Event invoke, @Nullable Event completion) {
         return invoke.time();
     }
 
-    /** The latest time at which it can have taken effect; {@link Long#MAX_VALUE} for an unknown outcome. */
+    /**
+     * The latest time at which the operation can have taken effect; {@link Long#MAX_VALUE} if its outcome is unknown.
+     */
     public long end() {
         return completion == null || completion.type() == EventType.INFO ? Long.MAX_VALUE : completion.time();
     }
@@ -55,7 +57,7 @@ public record Operation(Event invoke, @Nullable Event completion) {
         return completion == null ? invoke : completion;
     }
 
-    /** Whether it completed before {@code other} began; otherwise the two are concurrent. */
+    /** Whether this operation completed strictly before {@code other} began. */
     public boolean precedes(Operation other) {
         return end() < other.begin();
     }
@@ -70,7 +72,7 @@ public record Operation(Event invoke, @Nullable Event completion) {
         return completion == null ? EventPayload.NOTHING : completion.payload();
     }
 
-    /** The records that it sends, in order, with the offsets of the response. */
+    /** The records that the operation sends, in order, with the offsets from the response. */
     public List<MicroOp.Write> writes() {
         List<MicroOp.Write> request = writes(request());
         List<MicroOp.Write> response = writes(response());
@@ -85,7 +87,7 @@ public record Operation(Event invoke, @Nullable Event completion) {
                 .toList();
     }
 
-    /** The records of its polls, one map per poll, with any outcome. */
+    /** The records that the operation polled, one map per poll, whatever its outcome. */
     public List<Map<String, List<Read>>> polls() {
         var polls = new ArrayList<Map<String, List<Read>>>();
         if (response() instanceof EventPayload.Steps response) {

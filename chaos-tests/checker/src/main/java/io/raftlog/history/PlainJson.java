@@ -29,7 +29,7 @@ final class PlainJson {
         } else if (json instanceof Integer || json instanceof Short || json instanceof Byte) {
             return ((Number) json).longValue();
         } else if (json instanceof Double || json instanceof Float) {
-            // The same form as when it is read.
+            // Reading JSON also yields a BigDecimal for a fraction.
             return new BigDecimal(json.toString());
         } else if (json instanceof String
                 || json instanceof Long

@@ -38,7 +38,7 @@ class FixturesTest {
                 .isEqualTo(Checker.check(fixture.history(), fixture.settings()));
     }
 
-    /** With the first test, this fails the build if a detector stops finding its anomaly. */
+    /** Together with the first test, this test fails the build if a detector stops finding its anomaly. */
     @ParameterizedTest
     @EnumSource
     void everyAnomalyIsExpectedByAFixture(Anomaly anomaly) {

@@ -52,8 +52,8 @@ class RealTimeSweepProperties {
     }
 
     /**
-     * Tries every order. An append goes to its offset: all appends at lower ones come before it, none at a higher. An
-     * end offset is above the appends before it and not above one that follows.
+     * Tries every order of the operations. In a valid order, appends are sorted by offset, and an end offset is above
+     * the offsets of all earlier appends and not above the offset of any later append.
      */
     private static boolean isLinearizable(List<Effect> left, List<Effect> ordered) {
         if (left.isEmpty()) {

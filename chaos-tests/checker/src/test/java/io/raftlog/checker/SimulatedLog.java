@@ -86,7 +86,7 @@ final class SimulatedLog {
         return reads;
     }
 
-    /** Uses one process at a time, and a new one after an operation with an unknown outcome. */
+    /** A client, which acts as one process at a time. It takes a new process number after an unknown outcome. */
     private final class Client {
         private long process = nextProcess++;
         private Map<String, Integer> positions = new TreeMap<>();

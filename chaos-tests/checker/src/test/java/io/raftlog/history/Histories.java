@@ -23,7 +23,7 @@ public final class Histories {
         }
     }
 
-    /** One recorded event a line. */
+    /** Formats a history in the recorded form, one event per line. */
     public static String recorded(History history) {
         return history.events().stream().map(EventWriter::recorded).collect(Collectors.joining("\n", "", "\n"));
     }

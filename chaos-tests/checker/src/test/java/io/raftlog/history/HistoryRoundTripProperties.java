@@ -54,7 +54,7 @@ class HistoryRoundTripProperties {
         readOrRefused(bytes);
     }
 
-    /** Any other exception fails the property. */
+    /** Returns empty if the reader refuses the bytes as a bad history. Any other exception fails the property. */
     private static Optional<History> readOrRefused(byte[] bytes) throws IOException {
         try {
             return Optional.of(HistoryReader.read(new ByteArrayInputStream(bytes)));

@@ -11,7 +11,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** The Connect worker of {@code docs/kafka.md}, with exactly-once support for sources. One runs at a time. */
+/** The Connect worker of {@code docs/kafka.md}, with exactly-once support for sources. Only one can run at a time. */
 final class ConnectWorker {
     private static final String LISTENER = "http://127.0.0.1:22741";
 

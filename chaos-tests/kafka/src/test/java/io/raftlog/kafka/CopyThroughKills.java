@@ -29,7 +29,7 @@ final class CopyThroughKills {
     /** Enough consecutive numbers to reach every partition. */
     private static final int NUMBERS_PER_PHASE = 100;
 
-    /** Where the program reads. */
+    /** The source that the program copies from. */
     interface Input {
         /** Returns when the number is acknowledged. */
         void write(int number) throws Exception;
@@ -59,12 +59,14 @@ final class CopyThroughKills {
         });
     }
 
-    /** Runs, and asserts that every number arrived once, and in order within its partition. */
+    /** Runs the test, and asserts that every number arrived once, and in order within its partition. */
     void assertExactlyOnce() throws Exception {
         assertThat(runAndAssertNoLoss().stream().map(CopyThroughKills::number)).doesNotHaveDuplicates();
     }
 
-    /** Runs, and asserts that every number arrived, and that first copies are in order within their partition. */
+    /**
+     * Runs the test, and asserts that every number arrived, and in order within its partition apart from duplicates.
+     */
     void assertAtLeastOnce() throws Exception {
         runAndAssertNoLoss();
     }
@@ -107,7 +109,7 @@ final class CopyThroughKills {
         }
     }
 
-    /** Waits for committed copies of numbers that are not written yet. */
+    /** Waits for committed copies of numbers that are still to be written, which proves that the program progresses. */
     private void awaitProgress() {
         awaitCopies(written.get() + NUMBERS_PER_PHASE);
     }

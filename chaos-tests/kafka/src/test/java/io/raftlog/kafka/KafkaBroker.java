@@ -37,7 +37,7 @@ public final class KafkaBroker implements AutoCloseable {
     /**
      * Returns when the broker accepts connections.
      *
-     * @param directory an empty one, for the data
+     * @param directory an empty directory for the broker's data
      * @param overrides settings of the broker
      */
     public KafkaBroker(Path directory, Map<String, String> overrides) throws IOException {
@@ -83,7 +83,7 @@ public final class KafkaBroker implements AutoCloseable {
         Kafka.main(arguments);
     }
 
-    /** Below the ephemeral range, so that no outgoing connection takes a port during a restart. */
+    /** Finds free ports below the ephemeral range, so that no outgoing connection takes one during a restart. */
     private static List<Integer> freePorts(int count) {
         List<Integer> ports = new ArrayList<>();
         for (int next = ThreadLocalRandom.current().nextInt(26_000, 30_000); ports.size() < count; next++) {
@@ -96,7 +96,7 @@ public final class KafkaBroker implements AutoCloseable {
         return ports;
     }
 
-    /** For {@code bootstrap.servers}. */
+    /** The broker's address, for {@code bootstrap.servers}. */
     public String address() {
         return "127.0.0.1:" + port;
     }

@@ -36,7 +36,7 @@ class KafkaExactlyOnceTest {
     private final AtomicBoolean running = new AtomicBoolean(true);
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
-    /** Instances of the page's example, which are restarted after a failure, as the page says. */
+    /** Runs instances of the example in docs/kafka.md, and restarts each after a failure, as that page advises. */
     static final class ReceiptWriters {
         private ReceiptWriters() {}
 
@@ -112,7 +112,7 @@ class KafkaExactlyOnceTest {
     }
 
     private static void assertNoneOpen(KafkaClients clients) {
-        // A new client: one that has lost a connection before may fail to reach that node again.
+        // Use a new admin client: one that has lost a connection before may fail to reach that node again.
         try (Admin admin = clients.admin()) {
             await().atMost(KafkaClients.DEADLINE)
                     .untilAsserted(

@@ -101,8 +101,8 @@ class KafkaStreamsGroupTest {
     }
 
     /**
-     * Adds a member, and waits until both have their new assignment. So the first has found the new coordinator too. Until
-     * its next heartbeat, it would send its only request to leave to the killed one.
+     * Adds a second member, and waits until both have their new assignment. This ensures that the first member has
+     * found the new coordinator. Otherwise it could send its leave request, which is not retried, to the killed one.
      */
     private static void rebalance(KafkaStreams streams, Admin admin) {
         assertThat(streams.addStreamThread()).isPresent();

@@ -85,12 +85,12 @@ class KafkaStreamsTest {
 
         KafkaStreams streams = PageExample.countVisits(cluster.kafkaServers(), state.toString());
         try {
-            // Its value is a long of eight bytes.
+            // The count is an eight-byte long, so the value 2 ends with the byte 0x02.
             clients.read(
                     "visits-by-user",
                     read -> read.stream().anyMatch(count -> count.value().endsWith("\u0002")));
         } finally {
-            // Leaves the group at once, which must be empty after the test.
+            // Leave the group at once, because it must be empty after the test.
             streams.close(CloseOptions.groupMembershipOperation(CloseOptions.GroupMembershipOperation.LEAVE_GROUP)
                     .withTimeout(KafkaClients.DEADLINE));
         }
@@ -107,7 +107,7 @@ class KafkaStreamsTest {
         return REGIONS.get(customer % REGIONS.size());
     }
 
-    /** Orders of three hours, each with its payment a minute later. */
+    /** Sends orders that are spread over three hours, each followed by its payment a minute later. */
     private void sell(KafkaProducer<String, String> producer, int count) {
         for (int end = orders + count; orders < end; orders++) {
             String order = String.valueOf(1_000 + orders);

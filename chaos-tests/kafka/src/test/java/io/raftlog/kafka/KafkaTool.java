@@ -11,8 +11,8 @@ import java.util.List;
 import org.apache.kafka.common.utils.Exit;
 
 /**
- * Kafka's command line tools, as its scripts call them, but in this JVM: starting one for each command would take most
- * of the time of these tests. One at a time, as they print to the standard outputs.
+ * Runs Kafka's command line tools as its scripts do, but in this JVM: starting a JVM for each command would take most
+ * of the time of these tests. Only one tool may run at a time, because they print to standard output.
  */
 final class KafkaTool {
     private static final Class<?>[] MAIN = {String[].class};
@@ -80,7 +80,7 @@ final class KafkaTool {
             System.setErr(err);
             System.setIn(in);
         }
-        // Some tools catch the error of their first exit, and exit again.
+        // The first exit counts: some tools catch the error that it throws, and exit again.
         return ends.isEmpty() ? new Result(0, printed.toString(StandardCharsets.UTF_8)) : ends.get(0);
     }
 }

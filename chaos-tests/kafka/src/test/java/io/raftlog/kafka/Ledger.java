@@ -86,7 +86,7 @@ final class Ledger {
             producer.send(new ProducerRecord<>(topic, partition, null, transaction));
         }
         if (provisional == Outcome.ABORTED) {
-            // An abort would drop the records that were not sent yet.
+            // Flush first, because an abort would drop the records that were not sent yet.
             producer.flush();
         }
     }

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 /** The examples of {@code docs/kafka.md}, to be run unchanged. */
 final class Page {
     private static final Path PAGE = Path.of("..", "..", "docs", "kafka.md");
-    /** Where the page's clients connect to. */
+    /** The address that the clients in the page's examples connect to. */
     static final String SERVER = "127.0.0.1:9092";
 
     private Page() {}
@@ -28,7 +28,7 @@ final class Page {
                 .toList();
     }
 
-    /** The only block in this language, with another server. */
+    /** The only code block in this language, with the server's address replaced by {@code server}. */
     static String block(String language, String server) throws IOException {
         List<String> blocks = blocks(language);
         if (blocks.size() != 1) {

@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.io.Writer;
 
 /**
- * A temporary PostgreSQL server with logical replication, and a {@code psql} session on it. Debian's {@code
- * pg_virtualenv} removes the server when the session ends, which it also does if this JVM is killed.
+ * A temporary PostgreSQL server with logical replication, and a {@code psql} session on it. Debian's
+ * {@code pg_virtualenv} removes the server when the session ends, and the session also ends if this JVM is killed.
  *
  * <p>For one thread at a time.
  */
@@ -38,7 +38,7 @@ final class Postgres implements AutoCloseable {
         send(statement + ";\n\\echo '" + DONE + "'");
     }
 
-    /** Returns the rest of the line that begins with {@link #DONE}. */
+    /** Sends the input to {@code psql}, and returns the rest of the output line that begins with {@link #DONE}. */
     private String send(String input) throws IOException {
         statements.write(input + "\n");
         statements.flush();

@@ -26,11 +26,17 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Programs written for Kafka keep their own promises while nodes are killed. {@code docs/kafka.md} lists them. */
+/**
+ * Programs written for Kafka keep their delivery guarantees while nodes are killed. {@code docs/kafka.md} lists the
+ * programs.
+ */
 @LongRunning("hundreds of megabytes of programs, and about a minute for each")
 @RaftlogCluster(nodes = 4)
 class RealProgramsTest {
-    /** The settings {@code topic.creation.*} are the example in Debezium's manual. The value is the new row's id. */
+    /**
+     * The Debezium connector. Its {@code topic.creation.*} settings are the example in Debezium's manual. Each record's
+     * value is the id of the inserted row.
+     */
     private static final String DEBEZIUM = """
             {"name": "shop", "config": {
               "connector.class": "io.debezium.connector.postgresql.PostgresConnector",
@@ -103,7 +109,7 @@ class RealProgramsTest {
 
         assertThat(settings(raftlog, "compacted")).containsEntry("cleanup.policy", "compact");
         assertThat(settings(raftlog, "input")).containsEntry("compression.type", "zstd");
-        // The cluster adds a third replica to the two that are assigned.
+        // The program assigns two replicas to each partition, and the cluster adds a third.
         assertThat(partitions(raftlog, "output"))
                 .map(partition ->
                         partition.replicas().stream().map(Node::id).limit(2).toList())
@@ -172,7 +178,10 @@ class RealProgramsTest {
         return Application.writeSettings(folder.resolve("mirror.properties"), settings);
     }
 
-    /** Each number is its own key, so compaction removes none, and topics of equal size put it into the same partition. */
+    /**
+     * Writes each number with itself as the key. So compaction removes none, and topics with the same partition count
+     * put a number into the same partition.
+     */
     private static CopyThroughKills.Input input(KafkaProducer<String, String> producer) {
         return number -> producer.send(new ProducerRecord<>("input", "" + number, "" + number))
                 .get();

@@ -22,10 +22,10 @@ import org.apache.kafka.streams.kstream.StreamJoined;
 import org.apache.kafka.streams.kstream.TimeWindows;
 
 /**
- * A Streams application: which orders were paid, by region and hour.
+ * A Streams application that lists the paid orders by region and hour.
  *
- * <p>It joins two streams in a window, the result with a table, and collects that by another key in windows. So it has
- * each kind of topic that Streams creates internally. An order that is processed twice appears twice in the output.
+ * <p>It has a windowed join of two streams, a join with a table, and a windowed aggregation by another key. So it uses
+ * every kind of internal topic that Streams creates. An order that is processed twice appears twice in the output.
  */
 final class Sales {
     static final String APPLICATION = "sales";
@@ -65,7 +65,10 @@ final class Sales {
         new KafkaStreams(topology(), settings).start();
     }
 
-    /** Orders and payments by the order's number; an order's value is its customer. Regions by customer. */
+    /**
+     * Orders and payments are keyed by order number, and an order's value is its customer. Regions are keyed by
+     * customer.
+     */
     private static Topology topology() {
         StreamsBuilder builder = new StreamsBuilder();
         var text = Consumed.with(Serdes.String(), Serdes.String());
@@ -89,7 +92,7 @@ final class Sales {
         return builder.build();
     }
 
-    /** A sorted list of numbers as text, with one more. */
+    /** Adds an order number to a sorted, comma-separated list. */
     static String with(String sold, String order) {
         return Stream.concat(Stream.of(sold.split(",")), Stream.of(order))
                 .filter(one -> !one.isEmpty())

@@ -8,7 +8,7 @@ import java.util.UUID;
 public final class MetadataBugs {
     private MetadataBugs() {}
 
-    /** Each replica stamps its own time. */
+    /** Makes each replica use its own clock instead of the time in the command. */
     public static long ownTime(CreateTopic command) {
         return System.nanoTime();
     }

@@ -45,25 +45,25 @@ record Change(
 
     /** The method to change. */
     record Place(String type, String method) {
-        /** Every call of this method. */
+        /** Selects every call of this method. */
         Place.Target calls(String owner, String called) {
             return new Target(this, Kind.CALL, owner, called);
         }
 
-        /** Every read of this field. */
+        /** Selects every read of this field. */
         Place.Target reads(String owner, String field) {
             return new Target(this, Kind.FIELD, owner, field);
         }
 
-        /** The whole body of the method. */
+        /** Selects the whole body of the method. */
         Place.Target whole() {
             return new Target(this, Kind.WHOLE, "", "");
         }
 
         record Target(Place place, Kind kind, String owner, String member) {
             /**
-             * @param replacement {@code Class#method}, static; takes the receiver and the arguments, and optionally the
-             *     calling object
+             * @param replacement a static method, as {@code Class#method}; it takes the receiver and the arguments, and
+             *     optionally the calling object
              */
             Change becomes(String replacement) {
                 return new Change(place.type(), place.method(), kind, owner, member, replacement);

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  * <p>Immutable.
  *
  * @param method the name of the test method
- * @param timeout includes the start of the JVM
+ * @param timeout how long the test may take, including the start of its JVM
  * @param expectedFailure a regular expression that the failure must contain, because an unrelated failure proves
  *     nothing
  */

@@ -8,7 +8,7 @@ import java.time.Duration;
 /** Tests that detect several mutants. */
 final class Detectors {
     static final Duration PURE = Duration.ofMinutes(1);
-    /** Real Raft servers wait for real timeouts. */
+    /** The timeout for tests with real Raft servers, which wait for real timeouts. */
     static final Duration REPLICATED = Duration.ofMinutes(2);
     /** The package of the group coordinator. */
     static final String HOSTED = "io.raftlog.broker.group.hosted.";
@@ -18,7 +18,7 @@ final class Detectors {
 
     private Detectors() {}
 
-    /** A whole partition, in virtual time. */
+    /** The test that simulates a whole partition in virtual time. */
     static Detector simulation(String says) {
         return new Detector(
                 RAFT_LOG,
@@ -28,7 +28,7 @@ final class Detectors {
                 says);
     }
 
-    /** A replica on a disk that loses unsynced writes. */
+    /** The test that crashes a replica on a disk that loses unsynced writes. */
     static Detector crashes(String says) {
         return new Detector(
                 RAFT_LOG,
@@ -38,7 +38,7 @@ final class Detectors {
                 says);
     }
 
-    /** Three real Raft servers. */
+    /** A test with three real Raft servers. */
     static Detector threeReplicas(String test, String says) {
         return new Detector(RAFT_LOG, PARTITION + "ReplicatedPartitionTest", test, REPLICATED, says);
     }
@@ -47,7 +47,7 @@ final class Detectors {
         return new Detector(RAFT_LOG, RAFT + "host.RaftSettingsTest", test, PURE, says);
     }
 
-    /** Two group coordinators, in virtual time. */
+    /** The test that simulates two group coordinators in virtual time. */
     static Detector coordinators(String says) {
         return new Detector(
                 PARTITION_MANAGER,

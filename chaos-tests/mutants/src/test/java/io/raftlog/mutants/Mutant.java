@@ -9,7 +9,7 @@ import java.util.List;
  *
  * @param id a number, with a suffix if the number has several bugs
  * @param bug what is wrong, in one sentence
- * @param detectors each of them must detect the bug
+ * @param detectors the tests, each of which must detect the bug
  */
 record Mutant(String id, String bug, List<Change> changes, List<Detector> detectors) {
     Mutant {

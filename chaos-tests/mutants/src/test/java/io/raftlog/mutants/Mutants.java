@@ -17,7 +17,9 @@ import java.util.stream.Stream;
 
 /** All mutants, in the order of their numbers. The code of each bug is in a class named {@code *Bugs}. */
 final class Mutants {
-    /** M24, a checker that misses an anomaly, is covered by the checker's fixtures. */
+    /**
+     * The numbers of all mutants. M24, a checker that misses an anomaly, is absent: the checker's fixtures cover it.
+     */
     static final List<String> NUMBERS = List.of(
             "M1", "M2", "M3", "M4", "M5", "M6", "M7", "M8", "M9", "M10", "M11", "M12", "M13", "M14", "M15", "M16",
             "M17", "M18", "M19", "M20", "M21", "M22", "M23", "M25", "M26", "M27", "M28", "M29", "M30");

@@ -9,7 +9,7 @@ import java.time.Duration;
  *
  * @param ended false if the process timed out, or exited without a result
  * @param tests how many tests ran
- * @param failure with stack traces; empty if it passed
+ * @param failure the failure messages with stack traces; empty if the test passed
  * @param unapplied the changes of the mutant that could not be applied; empty if all were
  */
 record Outcome(boolean ended, int tests, String failure, String unapplied, Duration took) {

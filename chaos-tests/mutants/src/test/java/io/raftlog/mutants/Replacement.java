@@ -17,7 +17,7 @@ import org.objectweb.asm.Type;
  * <p>Immutable.
  *
  * @param owner internal name of the method's class; empty if nothing is called
- * @param descriptor of the method
+ * @param descriptor the JVM descriptor of the method
  */
 record Replacement(String owner, String name, String descriptor) {
     /** Reads the class file of the replacement without loading the class. */
@@ -72,7 +72,7 @@ record Replacement(String owner, String name, String descriptor) {
         emit(to, List.of(Type.getObjectType(read)), Type.getType(fieldDescriptor), reader);
     }
 
-    /** The arguments are on the operand stack. */
+    /** Emits the replacement, which consumes the arguments from the operand stack. */
     private void emit(MethodVisitor to, List<Type> arguments, Type result, String self) {
         if (owner.isEmpty()) {
             for (int i = arguments.size() - 1; i >= 0; i--) {

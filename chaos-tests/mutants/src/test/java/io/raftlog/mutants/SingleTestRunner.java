@@ -33,7 +33,7 @@ final class SingleTestRunner {
         LauncherDiscoveryRequest request = LauncherDiscoveryRequestBuilder.request()
                 .selectors(selectClass(args[1]))
                 .filters(only(args[2]))
-                // The first failure is enough, and it must not be stored for the next run.
+                // Do not shrink a failure, because the first one is enough, and do not store it for the next run.
                 .configurationParameter("jqwik.shrinking.default", "OFF")
                 .configurationParameter("jqwik.database", "")
                 .build();

@@ -130,7 +130,7 @@ final class TransactionMutants {
 
     private TransactionMutants() {}
 
-    /** Three producers of one partition, against a model that keeps every batch. */
+    /** The test that compares a partition with three producers to a model that keeps every batch. */
     private static Detector openTransactions(String says) {
         return new Detector(
                 RAFT_LOG,

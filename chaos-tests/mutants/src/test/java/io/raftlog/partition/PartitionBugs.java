@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class PartitionBugs {
     private PartitionBugs() {}
 
-    /** Knows no end of a leader epoch if all records in the log are from later ones. */
+    /** Finds no end offset for a leader epoch if all retained records are from later epochs. */
     public static Optional<EpochEnd> endOfRetainedEpoch(PartitionState state, int epoch, int leaderEpoch) {
         return state.endOf(epoch, leaderEpoch)
                 .filter(end -> state.epochs().stream().anyMatch(start -> start.epoch() <= epoch));
@@ -33,7 +33,7 @@ public final class PartitionBugs {
         return ((PartitionStateMachine) replica.machine()).log().endOffset();
     }
 
-    /** A new leader knows no sequences. */
+    /** Makes a new leader forget the producers' sequence numbers. */
     public static PartitionState withoutProducers(AppliedCommands applied) {
         PartitionCheckpoint checkpoint = applied.stateCopy().checkpoint(new EntryPosition(1, 1));
         return PartitionState.of(stripped(checkpoint));
@@ -48,7 +48,7 @@ public final class PartitionBugs {
                 List.of());
     }
 
-    /** A seed brings no sequences. */
+    /** Drops the producers' sequence numbers when a replica is installed from a seed. */
     public static OpenFiles installedWithoutProducers(ReplicaSeed seed, long committed) throws IOException {
         OpenFiles installed = seed.install(committed);
         PartitionCheckpoint checkpoint = installed.applied().checkpoint().orElseThrow();
@@ -56,12 +56,12 @@ public final class PartitionBugs {
                 installed.log(), installed.checkpointFile(), Optional.of(stripped(checkpoint)), installed.seeded());
     }
 
-    /** A start finds no sequences in the checkpoint. */
+    /** Drops the producers' sequence numbers when the checkpoint is read at startup. */
     public static Optional<PartitionCheckpoint> readWithoutProducers(CheckpointFile file) throws IOException {
         return file.read().map(PartitionBugs::stripped);
     }
 
-    /** Returns the end offset of the partition for a retry. */
+    /** Answers a retried batch with the partition's end offset instead of the batch's original offset. */
     public static Admission admittedAtTheEnd(ProducerSequence sequence, BatchMeta batch, PartitionState state) {
         Admission admission = sequence.admit(batch);
         return admission instanceof Admission.Duplicate ? new Admission.Duplicate(state.nextOffset()) : admission;
@@ -79,7 +79,7 @@ public final class PartitionBugs {
                 checkpoint.producers());
     }
 
-    /** Lets readers of committed records see the first one of an open transaction. */
+    /** Lets {@code read_committed} consumers see the first record of an open transaction. */
     public static long oneMore(long logStart, long firstOpen) {
         return Math.max(logStart, firstOpen) + 1;
     }
@@ -89,7 +89,7 @@ public final class PartitionBugs {
         return machine.highWatermark();
     }
 
-    /** Lets a batch into any transaction. */
+    /** Accepts a batch without checking that it belongs to the producer's current transaction. */
     public static boolean fits(ProducerSequence sequence, TransactionPart part) {
         return true;
     }

@@ -92,7 +92,9 @@ class AllKilledUnderLoadTest {
         writer.join();
     }
 
-    /** On a busy machine a record may time out before anything is killed. */
+    /**
+     * Writes until the kill and ignores failed sends: on a busy machine, a record may time out even before the kill.
+     */
     private void write(CountDownLatch enough, AtomicBoolean killed) {
         try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers());
                 Producer<byte[], String> producer = client.producer(Serdes.bytes(), Serdes.string())

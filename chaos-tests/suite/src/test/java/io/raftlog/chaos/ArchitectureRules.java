@@ -62,11 +62,13 @@ class ArchitectureRules {
             Map.entry("fault", "verify"),
             Map.entry("demo", "verify"),
             Map.entry("junit", "junit"),
-            // The mark that chaos tests carry.
+            // This package has the annotations that assign the chaos tests to a tier.
             Map.entry("tier", "protocol"),
             Map.entry("chaos", "chaos-tests"));
 
-    /** The packages of {@code io.raftlog.broker}, from the top down. That package itself wires them. */
+    /**
+     * The subpackages of {@code io.raftlog.broker}, from the top layer down. That package itself wires them together.
+     */
     private static final List<List<String>> NODE_LAYERS = List.of(
             List.of("metrics"),
             List.of("listener"),
@@ -82,7 +84,7 @@ class ArchitectureRules {
         "io.raftlog.client", "io.raftlog.client.admin", "io.raftlog.client.error"
     };
 
-    /** Public for compaction. */
+    /** The classes of the log that are public only because the compaction package needs them. */
     private static final Set<String> SEGMENTS =
             Set.of("Segment", "SegmentFiles", "SegmentIndexes", "SealedSegment", "BatchCursor", "BatchReader");
 

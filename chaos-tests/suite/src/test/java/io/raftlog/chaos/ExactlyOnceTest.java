@@ -35,7 +35,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kills nodes and members of a group, and suspends members until they are replaced. The output must be exactly once.
+ * Kills nodes and members of a group, and suspends members until they are replaced. Each input record must still be
+ * processed exactly once.
  */
 @LongRunning("a soak with random kills; ScenarioTest checks transactions in CI")
 class ExactlyOnceTest {
@@ -127,7 +128,7 @@ class ExactlyOnceTest {
         try (Producer<String, String> producer =
                 client.producer(Serdes.string(), Serdes.string()).build()) {
             for (long number = 1; !stopped.get(); number++) {
-                // Without a key, the records of a partition are processed in their order.
+                // The records have no key, so those of one partition are processed in offset order.
                 producer.send(ProducerRecord.<String, String>of(SummingMember.NUMBERS, Long.toString(number))
                         .withPartition((int) (number % PARTITIONS)));
                 if (number % 10 == 0) {
@@ -160,7 +161,10 @@ class ExactlyOnceTest {
         }
     }
 
-    /** The member resumes within a transaction whose offsets belong to partitions that were reassigned. */
+    /**
+     * Suspends a member in an open transaction until its partitions are reassigned. It then resumes that transaction
+     * with offsets of partitions that it no longer owns.
+     */
     private static void suspendUntilReplaced(RaftlogClient client, Process member) throws Exception {
         String clientId = SummingMember.clientId(member.toHandle());
         ConditionFactory soon =

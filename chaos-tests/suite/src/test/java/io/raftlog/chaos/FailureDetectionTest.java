@@ -56,7 +56,7 @@ class FailureDetectionTest {
         client.admin()
                 .createTopic(NewTopic.of(topic).withPartitions(PARTITIONS).withReplicationFactor(3))
                 .join();
-        // A replica without any entry has no vote.
+        // A replica with an empty log does not vote, so every replica gets an entry first.
         writeToAll();
         await().atMost(DEADLINE).until(this::allFollowersHaveCaughtUp);
         client.close();

@@ -28,8 +28,8 @@ final class GroupWitness {
     private long distinct;
 
     /**
-     * A member got a record. Between assignment and revocation nothing may be skipped, and a member must not begin
-     * after a record that was never delivered.
+     * Checks a record that a member received. Between assignment and revocation no offset may be skipped, and a member
+     * must not start beyond a record that was never delivered.
      */
     synchronized void delivered(Ownership ownership, String member, ConsumerRecord<?, ?> record) {
         BitSet seen = delivered.computeIfAbsent(record.topicPartition(), first -> new BitSet());

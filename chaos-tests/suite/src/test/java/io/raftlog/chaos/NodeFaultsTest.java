@@ -52,7 +52,7 @@ class NodeFaultsTest {
 
     @BeforeAll
     static void startCluster() {
-        // A restarted node then regains its leaderships in seconds instead of a minute.
+        // With a short balance interval, a restarted node regains its leaderships in seconds instead of a minute.
         cluster = LocalCluster.create(
                 directory.resolve("cluster"),
                 LocalCluster.Layout.DEFAULT

@@ -42,7 +42,8 @@ class ScenarioTest {
     private static final int ACKS_BEFORE = 100;
 
     /**
-     * Kafka's library adds six workloads. With the usual rate, two processors would have no time left for a failover.
+     * A reduced rate, because Kafka's library adds six workloads. At the usual rate, a machine with two CPUs would have
+     * no capacity left for a failover.
      */
     private static final double KAFKA_SENDS_PER_SECOND = 100;
 

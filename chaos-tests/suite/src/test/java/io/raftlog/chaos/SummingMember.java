@@ -15,9 +15,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A program for {@link ExactlyOnceTest}: copies numbers, each with the sum of all up to it in its partition. The sums
- * are stored only in the copies, so a copy that is missing, duplicated or not visible in time makes all later ones
- * wrong.
+ * A program for {@link ExactlyOnceTest}. It copies each number together with the running sum of its partition. The sums
+ * are stored only in the copies, so a copy that is missing, duplicated or visible too late makes all later sums wrong.
  */
 final class SummingMember {
     static final String NUMBERS = "numbers";
@@ -26,7 +25,7 @@ final class SummingMember {
 
     private SummingMember() {}
 
-    /** A copy: the number, and the sum of all up to it. */
+    /** An output record: the number, and the running sum that includes it. */
     record Sum(long number, long sum) {
         static Sum parse(String text) {
             int end = text.indexOf(' ');

@@ -40,7 +40,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes change from a version with one cluster level less, which refuses the formats of the present one. */
+/**
+ * Upgrades nodes from the previous version, and rolls them back. That version supports one cluster level less, and
+ * refuses the data formats of the current level.
+ */
 @Slow("a minute: a cluster whose nodes are restarted five times")
 class UpgradeTest {
     private static final long SEED = 20_26;
@@ -94,7 +97,7 @@ class UpgradeTest {
                 folder.resolve("report"));
     }
 
-    /** Transactions came with level 2. */
+    /** Commits a transaction, which needs cluster level 2. */
     private static void commitTransaction(LocalCluster cluster) {
         Map<String, Object> settings =
                 Map.of("bootstrap.servers", cluster.kafkaServers(), "transactional.id", "upgraded");

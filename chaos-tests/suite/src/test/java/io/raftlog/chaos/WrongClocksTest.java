@@ -43,7 +43,10 @@ class WrongClocksTest {
     private static final String LEDGER = "ledger";
     /** A topic with a very short retention time: its deletions show that retention has run. */
     private static final String TICKER = "ticker";
-    /** A retention check may be in progress when a clock jumps, and visits the topics in any order. */
+    /**
+     * How many retention checks to wait for. One is not enough: a check may be in progress when a clock jumps, and it
+     * visits the topics in any order.
+     */
     private static final int RETENTION_CHECKS = 3;
 
     @TempDir
@@ -82,7 +85,7 @@ class WrongClocksTest {
     void retentionFollowsTheMajorityOfClocksAndAWrongClockIsReported() {
         write(LEDGER);
 
-        // No two forward jumps in a row: a node might not yet know that the first clock is correct again.
+        // Avoid two forward jumps in a row: a node might not yet know that the first clock is correct again.
         for (ClockJump jump : List.of(new ClockJump(1, AHEAD), new ClockJump(2, BACK), new ClockJump(3, AHEAD))) {
             jump.inject(testbed);
             awaitNodesWithWrongClocks(Set.of(jump.node()));
@@ -139,7 +142,7 @@ class WrongClocksTest {
                         .containsExactlyInAnyOrderElementsOf(NODES));
     }
 
-    /** One record to each partition. */
+    /** Writes one record to each partition. */
     private void write(String topic) {
         try (Producer<String, String> producer =
                 client.producer(Serdes.string(), Serdes.string()).build()) {

@@ -31,7 +31,7 @@ class DiskFaultsTest {
     private static final int RECORDS = 60_000;
     private static final int FAULTY_NODE = 2;
     private static final long MIB = 1 << 20;
-    /** A generous bound for one failover; benchmarks measure its duration. */
+    /** A generous bound for one failover. The benchmarks measure how long a failover really takes. */
     private static final Duration ONE_FAILOVER = Duration.ofSeconds(30);
 
     @TempDir
@@ -41,7 +41,7 @@ class DiskFaultsTest {
     @Test
     void aNodeThatRunsOutOfSpaceStopsAndComesBackOnceThereIsSome() throws Exception {
         assumeTrue(LoopDisk.unavailable().isEmpty(), () -> "no disk to fill: " + LoopDisk.unavailable());
-        // With the lowest limit, the node really runs out of space.
+        // With the lowest free space limit, the node does not refuse records in time, and really runs out of space.
         Map<String, String> config = Map.of("disk.free.min.bytes", "1", "segment.bytes", "1048576");
         try (DiskCluster cluster = new DiskCluster(folder, 22_501, config)) {
             LoopDisk disk = cluster.giveDisk(FAULTY_NODE, 128 * MIB);
@@ -59,7 +59,7 @@ class DiskFaultsTest {
                 assertThat(writing.longestPause()).isLessThan(ONE_FAILOVER);
 
                 disk.fillTo(0);
-                // The ballast would allow one more start. Without it the node must refuse to start.
+                // The ballast file would allow one more start. Without it, the node must refuse to start.
                 disk.deleteBallast();
                 disk.fillTo(0);
                 assertThatThrownBy(cluster.nodes::start)
@@ -119,7 +119,7 @@ class DiskFaultsTest {
 
                 writing.faultBegins();
                 long pid = cluster.nodes.node(FAULTY_NODE).pid().orElseThrow();
-                // The fsync fails only once: a retry would succeed although the data may be lost.
+                // The fsync fails only once, so a node that retried it would succeed although the data may be lost.
                 try (SystemCallFault fault = SystemCallFault.inject(pid, "fdatasync:error=EIO:when=1")) {
                     HaltNote why = awaitHalt(cluster);
                     assertThat(why.code()).isEqualTo(ErrorCode.STORAGE_FAILED);

@@ -14,7 +14,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
-/** The open file of a Raft log, to which an entry can be added that no leader would have accepted. */
+/** The open segment of a Raft log, to which a test can append an entry that no leader would have accepted. */
 record ForgedRaftLog(Path group) {
     private static final int HEADER_BYTES = 8;
 

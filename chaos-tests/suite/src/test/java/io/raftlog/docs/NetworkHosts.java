@@ -18,10 +18,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Machines named rl1, rl2 and so on, simulated with network, process and mount namespaces. The
- * folder where commands run has raftlog's archive, with a command that runs what was just built. What is written to
- * {@code /etc}, {@code /opt}, {@code /usr/local} and {@code /var} is in memory, and is lost with the machine. Needs
- * root; {@link #unavailable} says what is missing.
+ * Machines named rl1, rl2 and so on, simulated with network, process and mount namespaces. The working directory has a
+ * raftlog archive whose launcher runs the current build. What is written to {@code /etc}, {@code /opt},
+ * {@code /usr/local} and {@code /var} is in memory, and is lost with the machine. Needs root; {@link #unavailable} says
+ * what is missing.
  *
  * <p>Confined to one thread.
  */
@@ -43,7 +43,7 @@ final class NetworkHosts implements AutoCloseable {
             exec cat
             """;
 
-    /** A stand-in for systemd that supports what the page does with the unit raftlog. */
+    /** A stand-in for {@code systemctl} that supports what docs/operations.md does with the raftlog unit. */
     private static final String SYSTEMCTL = """
             #!/bin/sh
             set -eu

@@ -17,14 +17,14 @@ import org.junit.jupiter.api.Test;
 
 /** NOTICE lists exactly the redistributed jars, and the distribution has the licence texts that they require. */
 class NoticeRules {
-    /** {@code   group: artifact, artifact (a remark)}. */
+    /** A line of NOTICE: {@code group: artifact, artifact (a remark)}, indented by two spaces. */
     private static final Pattern LINE = Pattern.compile("^  [a-z0-9.-]+: (.+)$", Pattern.MULTILINE);
 
     /** A licence that requires a copy of its text, and the lines below it. */
     private static final Pattern LICENCE_WITH_TEXT =
             Pattern.compile("^(BSD|MIT)\\S*\\n((?:  .+\\n)+)", Pattern.MULTILINE);
 
-    /** A sentence that every such text contains. */
+    /** For each licence, a sentence that every copy of its text contains. */
     private static final Map<String, String> REQUIRED_SENTENCE = Map.of(
             "BSD",
             "Redistributions in binary form must reproduce the above copyright notice",
@@ -33,7 +33,7 @@ class NoticeRules {
 
     private static final Pattern JAR = Pattern.compile("(.+?)-\\d[^/]*\\.jar");
 
-    /** What this module adds to the class path of the tools. */
+    /** The jars that only this module's tests add to the class path of the tools. */
     private static final Pattern ONLY_FOR_TESTS =
             Pattern.compile("junit-.*|jqwik.*|assertj-core|byte-buddy|awaitility|hamcrest|archunit.*|opentest4j"
                     + "|apiguardian-api|surefire-.*");

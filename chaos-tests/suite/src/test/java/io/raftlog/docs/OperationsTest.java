@@ -14,7 +14,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the commands of {@code docs/operations.md} on simulated machines. */
 @LongRunning("four nodes on network hosts, which are replaced and removed")
 class OperationsTest {
-    /** A block of commands with the machines that it is for, or a comment with what happens to a machine. */
+    /**
+     * A step of the page: a block of commands with the machines to run it on, or an HTML comment that says what happens
+     * to a machine.
+     */
     private static final Pattern STEP =
             Pattern.compile("(?ms)^```sh\n# on ([^\n]*)\n(.*?)^```$|^<!-- (rl\\d) (.*?) -->$");
 

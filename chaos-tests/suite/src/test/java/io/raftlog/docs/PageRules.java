@@ -25,7 +25,7 @@ class PageRules {
             Pattern.compile("\\b(?:class|record|interface|enum|message|rpc) ([A-Z]\\w+)");
     private static final Pattern PAGE_IN_CODE = Pattern.compile("\\bdocs/[\\w/-]+\\.md");
 
-    /** The generated pages, and the page on Kafka, which names Kafka's classes and requests. */
+    /** Pages whose class names are not checked: the generated ones, and the page that names Kafka's classes. */
     private static final Set<String> PAGES_WITHOUT_CLASSES =
             Set.of("cli.md", "configuration.md", "errors.md", "kafka.md");
 

@@ -28,7 +28,7 @@ class RatisWorkaroundsRules {
         assertThat(named).containsExactlyInAnyOrderElementsOf(classes());
     }
 
-    /** An upgrade of Ratis must review each row. */
+    /** Whoever upgrades Ratis must review each row of the page, and then update the version there. */
     @Test
     void thePageIsForTheVersionInUse() throws IOException {
         List<String> versions = VERSION.matcher(Repository.read("pom.xml"))

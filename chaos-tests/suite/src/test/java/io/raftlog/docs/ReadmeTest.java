@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the README's examples and compares their output with it. */
+/** Runs the README's examples and compares their output with what the README shows. */
 class ReadmeTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
 
@@ -68,7 +68,7 @@ class ReadmeTest {
         Shell shell = new Shell(folder);
         try {
             for (ReadmeBlocks.Typed typed : ReadmeBlocks.shell()) {
-                // Separate from a cluster that a developer may be running.
+                // Use other ports than a cluster that a developer may be running.
                 String line = typed.command().replace("local start", "local start --first-port 22501");
                 String first = Printed.shape(shell.run(line));
                 String shown = Printed.shape(typed.printed());
@@ -105,7 +105,7 @@ class ReadmeTest {
                 .contains("TIME FAULT\n");
     }
 
-    /** Such a command may be repeated until the cluster has settled. */
+    /** Whether the command only reads, so that it may be repeated until the cluster has settled. */
     private static boolean isReadOnly(String line) {
         return line.contains(" describe ") || line.contains(" health");
     }

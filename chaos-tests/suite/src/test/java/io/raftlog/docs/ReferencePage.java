@@ -9,7 +9,7 @@ import java.nio.file.Files;
  * A page of {@code docs/} that is generated from the code. With {@code -Draftlog.docs.write=true} it is written instead
  * of compared.
  *
- * @param file from the root of the clone
+ * @param file the page's path, relative to the repository root
  */
 public record ReferencePage(String file) {
     /** Fails if the page is not exactly {@code text}. */
@@ -22,7 +22,7 @@ public record ReferencePage(String file) {
                 .isEqualTo(text);
     }
 
-    /** A row of a table; a bar in a cell would end it. */
+    /** Formats a row of a Markdown table. A {@code |} in a cell is escaped, because it would end the cell. */
     public static String row(Object... cells) {
         StringBuilder row = new StringBuilder("|");
         for (Object cell : cells) {

@@ -11,14 +11,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The clone that these tests run in. */
+/** The repository that these tests run in. */
 public final class Repository {
     /** Tests run in their module's folder. */
     static final Path ROOT = Path.of("..", "..").toAbsolutePath().normalize();
 
     private Repository() {}
 
-    /** The text of a file, named from the root of the clone. */
+    /** The text of a file, given by its path relative to the repository root. */
     public static String read(String file) throws IOException {
         return Files.readString(ROOT.resolve(file));
     }
@@ -34,7 +34,10 @@ public final class Repository {
         return packaged ? Optional.of(ROOT.resolve("tools/target/dist")) : Optional.empty();
     }
 
-    /** The files below a path that contains {@code within}, except for build output, which changes while tests run. */
+    /**
+     * The files whose path contains {@code within} and ends with {@code ending}. Build output is skipped, because it
+     * changes while tests run.
+     */
     static List<Path> files(String within, String ending) throws IOException {
         List<Path> files = new ArrayList<>();
         Files.walkFileTree(ROOT, new SimpleFileVisitor<>() {

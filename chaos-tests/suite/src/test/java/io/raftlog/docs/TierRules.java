@@ -25,7 +25,7 @@ class TierRules {
         assertThat(Repository.files("/src/test/java/", ".java"))
                 .hasSizeGreaterThan(endings.size())
                 .filteredOn(file -> TEST.matcher(text(file)).find())
-                // Measurements, which are run by name.
+                // Benchmarks are in no tier: they are run by name.
                 .filteredOn(file -> !file.toString().endsWith("Bench.java"))
                 .allSatisfy(file -> assertThat(endings).anyMatch(file.toString()::endsWith));
     }

@@ -33,13 +33,13 @@ class UnreachablePortsTest {
                                 + "raftlog setup --cluster prod --nodes " + founders);
             }
 
-            // A node that listens on an address that no other node can reach.
+            // Case: a node listens on an address that no other node can reach.
             hosts.run("rl1", "echo raft.listen=127.0.0.1:9501 >>/etc/raftlog/node.properties\n" + START);
             await(hosts, "rl1", "cat /var/journal", "set raft.listen to an address that the other nodes reach");
             await(hosts, "rl1", "cat /etc/raftlog/logs/node.log", "it listens on 127.0.0.1:9501");
             await(hosts, "rl1", HEALTH, "other nodes connect to node 1 at rl1:9501");
 
-            // A folder that cannot be written.
+            // Case: a node cannot write to its log folder.
             hosts.run("rl1", STOP + "\nsed -i /raft.listen/d /etc/raftlog/node.properties");
             hosts.run("rl2", "mount --bind /etc/raftlog /etc/raftlog; mount -o remount,ro,bind /etc/raftlog");
             hosts.run("rl1", START);
@@ -49,7 +49,7 @@ class UnreachablePortsTest {
             await(hosts, "rl2", "cat /var/journal", "the node is ready");
             await(hosts, "rl1", HEALTH, "3 of 3 nodes ready");
 
-            // A firewall that drops what one port sends.
+            // Case: a firewall drops the packets that a node's Raft port sends.
             hosts.run("rl3", "ip rule add pref 1 ipproto tcp sport 9501 blackhole");
             await(
                     hosts,
@@ -57,7 +57,7 @@ class UnreachablePortsTest {
                     HEALTH,
                     "node 3 runs, but node 1 cannot connect to its Raft port at " + hosts.address("rl3"));
 
-            // Another address than the one that the cluster was founded with. The other nodes are not restarted.
+            // Case: a node's address has changed since the cluster was founded. The other nodes are not restarted.
             hosts.run("rl3", STOP + "\nip rule del pref 1");
             hosts.move("rl3");
             hosts.run(

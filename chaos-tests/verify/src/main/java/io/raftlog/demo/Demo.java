@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
 public final class Demo {
     private static final int PARTITIONS = 6;
     private static final int REPLICAS = 3;
-    /** The timeout for the start of the nodes. */
+    /** How long the nodes may take to start. */
     public static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
     private static final long REQUEST_TIMEOUT_SECONDS = 60;
@@ -75,9 +75,9 @@ public final class Demo {
     }
 
     /**
-     * Runs on a new cluster whose nodes are ready.
+     * Runs the demo on a new cluster whose nodes are ready.
      *
-     * @param start how long their start took
+     * @param start how long the nodes took to start
      */
     public DemoResult run(LocalCluster cluster, Duration start) throws Exception {
         step("nodes", "%s   ready in %s", processes(cluster), Units.duration(start));
@@ -206,7 +206,7 @@ public final class Demo {
                 writer.history().verdict());
     }
 
-    /** The text output. */
+    /** Formats the result as the lines that the demo prints. */
     public static List<String> lines(DemoResult result) {
         DemoVerdict verdict = result.verdict();
         List<String> lines = new ArrayList<>();

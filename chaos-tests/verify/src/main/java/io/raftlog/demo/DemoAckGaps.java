@@ -11,7 +11,7 @@ import java.util.Map;
  * <p>Thread-safe.
  */
 final class DemoAckGaps {
-    /** @param partition the one with the longest gap; -1 if there was none */
+    /** @param partition the partition with the longest gap; -1 if there was no gap */
     record Longest(Duration cluster, Duration worst, int partition) {}
 
     private static final int CLUSTER = -1;
@@ -21,13 +21,13 @@ final class DemoAckGaps {
     private final Map<Integer, Long> after = new HashMap<>();
     private boolean killed;
 
-    /** @param nanos in {@link System#nanoTime()} */
+    /** @param nanos the time of the acknowledgement, from {@link System#nanoTime()} */
     synchronized void acknowledged(int partition, long nanos) {
         record(CLUSTER, nanos);
         record(partition, nanos);
     }
 
-    /** Gaps count as after the kill from now on, including the current one. */
+    /** Marks the kill. All gaps that end from now on count as gaps after the kill. */
     synchronized void killed() {
         killed = true;
     }

@@ -27,14 +27,14 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records what was sent to a topic and read from it, in memory, for the checker: a few hundred bytes per record. A
- * record has its id and a checksum in a header; with another key or value, it is unreadable for the checker.
+ * Keeps the history of a topic's sends and reads in memory for the checker, at a few hundred bytes per record. Each
+ * record has a header with its id and a checksum. If its key or value has changed, the history marks it as unreadable.
  *
  * <p>Thread-safe.
  */
 final class DemoHistory {
     private static final String HEADER = "demo-id";
-    /** Each send is a process of its own, numbered by the record's id. */
+    /** The reader's process number in the history. It cannot collide with those of the sends, which are record ids. */
     private static final long READER = Long.MAX_VALUE;
 
     private static final Details PRODUCER = Details.of("pid", 0L);

@@ -3,7 +3,7 @@ package io.raftlog.demo;
 /**
  * A record of the demo.
  *
- * @param id from 0, increasing by one in the order of sending
+ * @param id the record's position in the order of sending, from 0
  */
-@SuppressWarnings("ArrayRecordComponent") // Never compared.
+@SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
 record DemoRecord(long id, byte[] key, byte[] value) {}

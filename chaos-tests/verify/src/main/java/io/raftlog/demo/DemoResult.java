@@ -6,9 +6,9 @@ import java.util.List;
  * The result of the demo.
  *
  * @param notAcknowledged records that failed; they may have been written
- * @param answeredAsDuplicates records whose first attempt had been written, but was acknowledged only by a retry
+ * @param answeredAsDuplicates records that the first attempt wrote, but only a retry got acknowledged
  * @param pauseMs the longest time without any acknowledgement after the kill
- * @param worstPartitionPauseMs the same for the partition with the longest pause
+ * @param worstPartitionPauseMs the longest time that a single partition had no acknowledgement after the kill
  * @param pauseBeforeKillMs like {@code pauseMs}, but before the kill, for comparison
  */
 public record DemoResult(

@@ -9,7 +9,8 @@ import java.util.List;
  *
  * <p>Immutable.
  *
- * @param passed whether every acknowledged record was read once, in order and unchanged, and nothing else
+ * @param passed whether every acknowledged record was read once, in order and unchanged, and no unexpected record was
+ *     read
  * @param lost acknowledged, but not read
  * @param duplicated read more than once
  * @param outOfOrder read after a record of the same partition that was sent later

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link #run} is confined to one thread; the counts may be read from any.
  */
 final class DemoWriter {
-    /** Low enough that writing pauses with the cluster, instead of filling a buffer. */
+    /** The limit is low, so that the writer pauses when the cluster does, instead of filling a buffer. */
     private static final int MAX_IN_FLIGHT = 5_000;
 
     private static final int MAX_FAILURES = 10_000;
@@ -81,7 +81,7 @@ final class DemoWriter {
         return acknowledged.get();
     }
 
-    /** Records whose first attempt had been written, but was acknowledged only by a retry. */
+    /** The number of records that the first attempt wrote, but only a retry got acknowledged. */
     long duplicates() {
         return duplicates.get();
     }

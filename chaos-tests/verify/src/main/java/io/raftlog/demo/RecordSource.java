@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
 interface RecordSource {
     Reader open() throws IOException;
 
-    /** Printed before the demo starts. */
+    /** A description of the records, which is printed before the demo starts. */
     String description();
 
     /** Reads all records once. Confined to one thread. */
     interface Reader extends Closeable {
-        /** Null at the end. */
+        /** Returns the next record, or null at the end. */
         @Nullable
         DemoRecord next() throws IOException;
     }

@@ -43,7 +43,7 @@ record BatchFile(ByteBuffer bytes) {
         return true;
     }
 
-    /** The first position at or after this one that a checksum covers. */
+    /** The first position at or after {@code position} that a checksum covers. */
     long coveredAt(long position) {
         for (int batch = 0;
                 batch + ATTRIBUTES_OFFSET <= bytes.limit();

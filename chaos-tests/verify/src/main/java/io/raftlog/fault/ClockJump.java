@@ -5,7 +5,7 @@ import java.time.Duration;
 /**
  * Changes a node's clock; healing changes it back.
  *
- * @param by forward; backward if negative
+ * @param by how far the clock jumps forward; negative for a jump backward
  */
 public record ClockJump(int node, Duration by) implements NodeFault {
     @Override

@@ -33,7 +33,10 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
         }
     }
 
-    /** Recent data may not be known to be on disk: its loss would look like that of a crash. */
+    /**
+     * Only this leading fraction of a file is damaged. The node may not know that the rest was synced, and would take
+     * damage there for a torn write.
+     */
     private static final double DAMAGEABLE_FRACTION = 0.7;
 
     private static final long MIN_FILE_BYTES = 4 << 10;
@@ -77,7 +80,7 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
         }
     }
 
-    /** Only files of partitions, which are large enough for the damage to matter. */
+    /** The log and Raft log files of partitions that are large enough for the damage to matter. */
     private static List<Path> files(Path data) throws IOException {
         List<String> partitions;
         try (Stream<Path> directories = Files.list(data.resolve("partitions"))) {

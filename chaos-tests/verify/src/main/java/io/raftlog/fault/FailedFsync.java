@@ -9,7 +9,7 @@ public record FailedFsync(int node) implements NodeFault {
 
     @Override
     public void inject(Testbed testbed) {
-        // Only once: a retry would succeed although the data may be lost.
+        // The fsync fails only once, so a node that retried it would succeed although the data may be lost.
         testbed.injectSyscallFault(node, "fsync,fdatasync:error=EIO:when=1");
     }
 

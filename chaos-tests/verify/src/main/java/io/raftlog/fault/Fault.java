@@ -6,20 +6,20 @@ import java.util.Set;
  * A fault that can be injected into a cluster and healed. It names its nodes, so that a caller that injects several can
  * spare a majority.
  *
- * <p>Immutable: healing inspects the cluster to find out what is necessary.
+ * <p>Immutable: {@link #heal} inspects the cluster to find out what it must undo.
  */
 public interface Fault {
     FaultKind kind();
 
-    /** The nodes that may be unavailable while it lasts, including those that it affects one after the other. */
+    /** The nodes that may be unavailable during the fault, including nodes that it affects one after the other. */
     Set<Integer> nodes();
 
-    /** How many of its nodes it affects at the same time. */
+    /** How many nodes the fault affects at the same time. */
     default int brokenAtOnce() {
         return nodes().size();
     }
 
-    /** Whether it lasts until it is healed; if not, it is over when {@link #inject} returns. */
+    /** Whether the fault lasts until it is healed; if not, it is over when {@link #inject} returns. */
     default boolean lasts() {
         return true;
     }
@@ -32,6 +32,6 @@ public interface Fault {
      */
     void heal(Testbed testbed);
 
-    /** Exactly what it does, for the output and the history. */
+    /** An exact description of the fault, for the output and the history. */
     String description();
 }

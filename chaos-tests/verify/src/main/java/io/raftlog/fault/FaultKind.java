@@ -77,7 +77,7 @@ public enum FaultKind {
         this.requirement = requirement;
     }
 
-    /** @throws IllegalArgumentException naming the kinds that exist */
+    /** @throws IllegalArgumentException if no kind has this label; the message lists the valid labels */
     public static FaultKind parse(String label) {
         return Arrays.stream(values())
                 .filter(kind -> kind.label.equals(label))
@@ -91,8 +91,8 @@ public enum FaultKind {
     }
 
     /**
-     * Why this machine or user cannot inject it, in any cluster; empty if it is possible. The first call may run a
-     * probe.
+     * Why this machine or user cannot inject this kind of fault into any cluster; empty if it can. The first call may
+     * run a probe.
      */
     public Optional<String> unavailable() {
         return switch (requirement) {

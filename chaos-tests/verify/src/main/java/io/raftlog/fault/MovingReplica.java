@@ -93,7 +93,7 @@ public record MovingReplica(int node, boolean cancelled, long seed) implements N
         try (RaftlogClient client = RaftlogClient.connect(testbed.cluster().clientConfig())) {
             Placement placement = client.admin().placement();
             for (ReplicaMove move : await(placement.describe()).moves()) {
-                // If it is too late to cancel the move, its end is waited for.
+                // If it is too late to cancel the move, healing waits for the move to finish.
                 await(placement.cancelMove(move.partition()).exceptionally(MovingReplica::ignoreRefusal));
             }
         }

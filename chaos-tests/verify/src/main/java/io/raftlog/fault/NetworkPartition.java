@@ -8,7 +8,7 @@ import java.util.Locale;
 /**
  * Cuts all links between a node and the others, both ways. Clients still reach all nodes.
  *
- * @param passage what happens to bytes sent meanwhile
+ * @param passage what happens to the bytes that are sent while the links are cut
  */
 public record NetworkPartition(int node, Passage passage) implements NodeFault {
     public NetworkPartition {

@@ -1,6 +1,6 @@
 package io.raftlog.fault;
 
-/** A graceful stop and start of a node; over when it serves again. */
+/** A graceful stop and start of a node. The fault is over when the node serves again. */
 public record Restart(int node) implements NodeFault {
     @Override
     public FaultKind kind() {

@@ -50,8 +50,8 @@ public final class Testbed implements AutoCloseable {
     }
 
     /**
-     * Creates the network. The nodes use it from their next start on. Closing it breaks their connections: a cluster
-     * that is to continue must be reconfigured and restarted.
+     * Creates a testbed with a proxied network, which the nodes use from their next start on. Closing the testbed
+     * breaks their connections, so a cluster that is used afterwards must be reconfigured and restarted.
      */
     public static Testbed of(LocalCluster cluster, long seed) {
         return of(cluster, seed, NodeDisks.NONE, NodeCables.NONE);
@@ -125,8 +125,8 @@ public final class Testbed implements AutoCloseable {
     }
 
     /**
-     * Starts a node whose disk was broken and is repaired. The node may be about to stop itself, so waits a little for
-     * that. Repeated disk failures would keep the node down, so its halt notes are cleared, as an operator would do.
+     * Starts a node after its disk was repaired. Waits briefly first, because the node may be about to halt. Clears the
+     * node's halt notes, as an operator would, because repeated disk failures would keep the node down.
      */
     void startAfterDiskRepair(int node) {
         awaitStop(node);
@@ -224,7 +224,7 @@ public final class Testbed implements AutoCloseable {
         disks.delete();
     }
 
-    /** Stops the nodes if they have their own disks or networks, and removes those. */
+    /** Removes the nodes' own disks and networks. If there are any, stops the nodes first. */
     @Override
     public void close() {
         closeAfter(() -> {
@@ -234,7 +234,10 @@ public final class Testbed implements AutoCloseable {
         });
     }
 
-    /** Continues after failures, because mounts and namespaces would outlive this process. */
+    /**
+     * Runs {@code ending}, then closes the network, cables and disks even if a step has failed: mounts and namespaces
+     * would outlive this process.
+     */
     private void closeAfter(Runnable ending) {
         try (network;
                 cables;

@@ -20,7 +20,7 @@ public record WipedNode(int node) implements NodeFault {
         testbed.kill(node);
         Path data = testbed.node(node).data();
         try (Stream<Path> kept = Files.walk(data)) {
-            // Not the directory itself: a disk may be mounted there.
+            // Keep the directory itself, because a disk may be mounted there.
             List<Path> deepestFirst = kept.filter(each -> !each.equals(data))
                     .sorted(Comparator.reverseOrder())
                     .toList();

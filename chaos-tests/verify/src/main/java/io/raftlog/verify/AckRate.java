@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
  */
 final class AckRate {
     /**
-     * One second.
+     * The counts of one second of the run.
      *
-     * @param unknown operations that ended in it with an unknown outcome
+     * @param unknown the operations that ended in this second with an unknown outcome
      */
     record Second(int acknowledged, int unknown) {
         static final Second NOTHING = new Second(0, 0);
@@ -45,14 +45,14 @@ final class AckRate {
         put(nanos, new Second(now.acknowledged(), now.unknown() + 1));
     }
 
-    /** A valid send ended without an acknowledgement. */
+    /** Notes that a valid send ended without an acknowledgement, which extends the current gap. */
     synchronized void unacknowledged(long nanos) {
         if (started) {
             maxGapNanos = Math.max(maxGapNanos, nanos - lastNanos);
         }
     }
 
-    /** The longest time between acknowledgements, or from the last one to a send that ended without any. */
+    /** The longest time from an acknowledgement to the next one, or to a later send that ended unacknowledged. */
     synchronized Duration longestGap() {
         return Duration.ofNanos(maxGapNanos);
     }

@@ -13,7 +13,7 @@ import java.util.Map;
  * <p>Thread-safe.
  */
 public final class Activity {
-    /** Several times as long as a fault with its recovery. */
+    /** The default period is several times as long as a fault and the recovery from it. */
     private static final Duration DEFAULT_PERIOD = Duration.ofMinutes(3);
 
     /** Requires one occurrence per period, and at least {@code minimum} in any run. */
@@ -22,14 +22,14 @@ public final class Activity {
     private final Map<String, Long> counts = new LinkedHashMap<>();
     private final Map<String, Requirement> requirements = new LinkedHashMap<>();
 
-    /** Requires one occurrence in any run, and more in a long one. */
+    /** Requires the counter to reach one per default period, and at least one in any run. */
     public synchronized Activity require(String counter) {
         requirements.put(counter, new Requirement(DEFAULT_PERIOD, 1));
         add(counter, 0);
         return this;
     }
 
-    /** Requires one occurrence per full period; a shorter run needs none. */
+    /** Requires the counter to reach one per full period. A run shorter than the period has no minimum. */
     public synchronized Activity requireEvery(Duration period, String counter) {
         requirements.put(counter, new Requirement(period, 0));
         add(counter, 0);
@@ -45,7 +45,7 @@ public final class Activity {
         return new LinkedHashMap<>(counts);
     }
 
-    /** What happened too rarely for a run of this duration, as text. */
+    /** Describes each counter that is too low for a run of this duration. */
     synchronized List<String> shortfalls(Duration run) {
         List<String> shortfalls = new ArrayList<>();
         requirements.forEach((counter, required) -> {

@@ -61,7 +61,7 @@ public record CheckedValue(long value, String key, int padding) {
         return bytes;
     }
 
-    /** Empty unless the bytes are exactly what {@link #encode} returned. */
+    /** Decodes a record's bytes; empty unless they are exactly what {@link #encode} returned. */
     static Optional<CheckedValue> decode(byte[] bytes) {
         if (bytes.length < FIXED_BYTES) {
             return Optional.empty();

@@ -27,12 +27,12 @@ import java.util.stream.Collectors;
  *
  * @param verdict {@code valid}, {@code invalid} or {@code unknown}
  * @param anomalies the number of each anomaly, root causes first
- * @param examples the first few of each, as text; also what could not be decided
+ * @param examples the first few cases of each anomaly, and what the checker could not decide, as text
  */
 record CheckerResult(String verdict, Map<String, Long> anomalies, List<String> examples) {
     /**
-     * The limit while a majority is healthy: two elections by Raft's timeouts, which failover elections normally avoid,
-     * plus a margin.
+     * The longest allowed gap between acknowledgements while a majority is healthy: two elections after Raft's election
+     * timeout, plus a margin. Failover elections are normally much faster.
      */
     private static final Duration MAX_GAP = Duration.ofSeconds(15);
 

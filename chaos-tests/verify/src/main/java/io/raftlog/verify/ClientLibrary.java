@@ -10,8 +10,9 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * What a run needs of a client library. Failures are {@link io.raftlog.client.error.RaftlogException}s, with any
- * library: the history has their codes, and whether the operation may have had an effect.
+ * What a run needs of a client library. Every implementation reports failures as
+ * {@link io.raftlog.client.error.RaftlogException}, because the history records the error code and whether the
+ * operation may have had an effect.
  *
  * <p>Thread-safe. Each producer and consumer has its own connections, and is confined to one thread.
  */
@@ -20,7 +21,7 @@ public interface ClientLibrary extends Processor {
     Duration LINGER = Duration.ofMillis(2);
 
     /**
-     * @param deliveryTimeout after which an unacknowledged record fails
+     * @param deliveryTimeout how long a record may stay unacknowledged before it fails
      * @param maxBlock how long a call of {@code send} may block
      */
     RecordSender sender(Duration deliveryTimeout, Duration maxBlock);
@@ -48,7 +49,7 @@ public interface ClientLibrary extends Processor {
     /** The number of nodes in the cluster. */
     int nodes() throws IOException;
 
-    /** Creates the topic without retention, which would look like data loss. */
+    /** Creates the topic with unlimited retention, because expired records would look like data loss. */
     void createTopic(WorkloadPlan workload) throws IOException;
 
     /** Deletes the topics and groups of a run. */

@@ -7,7 +7,7 @@ public interface ClusterHealth extends AutoCloseable {
     /**
      * What has not recovered yet; empty if everything has.
      *
-     * @param quiet whether there are no writes: then replicas must be equal, not only close behind
+     * @param quiet whether all writes have stopped; if so, followers must have caught up completely, not just nearly
      */
     List<String> notRecovered(boolean quiet) throws InterruptedException;
 

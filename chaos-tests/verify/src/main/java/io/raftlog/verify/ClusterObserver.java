@@ -120,7 +120,7 @@ final class ClusterObserver implements ClusterHealth {
         return keepsAll ? ReplicaComparison.Cleanup.NONE : ReplicaComparison.Cleanup.DELETION;
     }
 
-    /** Consumers of committed records cannot read past these transactions. */
+    /** Describes the run's unfinished transactions, which block {@code read_committed} consumers. */
     private List<String> unfinishedTransactions() throws InterruptedException {
         return await(client.admin().listTransactions())
                 .map(transactions -> transactions.stream()
@@ -158,7 +158,7 @@ final class ClusterObserver implements ClusterHealth {
         }
     }
 
-    /** Empty if the request failed or timed out. */
+    /** Waits for the response; returns empty if the request failed or timed out. */
     private static <T> Optional<T> await(CompletableFuture<T> response) throws InterruptedException {
         try {
             return Optional.of(response.get(REQUEST_TIMEOUT_SECONDS, TimeUnit.SECONDS));

@@ -72,7 +72,7 @@ final class ConsumerWorkload implements WorkloadClient {
         return positions;
     }
 
-    /** Returns whether the process may continue. */
+    /** Polls once. Returns false if the outcome is unknown, which ends this process of the history. */
     private boolean poll(RecordReader reader, long process) {
         journal.recorder().invoke(process, "poll", Journal.polling(), Details.NONE);
         try {

@@ -16,12 +16,12 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Runs short-lived members of a group that copies the topic in transactions. Each record is copied to some of the
  * output partitions, with values that identify the attempt, so the output shows which attempts were committed. The
- * client library does not report that, so the history has every attempt with an unknown outcome.
+ * client library does not report commits, so the history records the outcome of every attempt as unknown.
  *
  * <p>The copy function is called by several threads.
  */
 public final class CopyWorkload implements WorkloadClient {
-    /** The first lane of copies; those of other records are below. */
+    /** The first lane number for the values of copies. Ordinary producers use lower numbers. */
     private static final int FIRST_LANE = 1_000;
 
     private static final int MAX_LIFETIME_SECONDS = 20;
@@ -87,7 +87,7 @@ public final class CopyWorkload implements WorkloadClient {
                 .with("from", Collections.nCopies(count, List.of(from, record.offset())));
         long process = journal.newProcess();
         journal.recorder().invoke(process, "txn", EventPayload.of(steps), details);
-        // The output is sent only after this function returns.
+        // The outcome is unknown here, because the output is sent only after this function returns.
         journal.recorder().info(process, "txn", Journal.polled(List.of(record)), Details.NONE);
         journal.counters().succeeded(1);
         return written;

@@ -40,7 +40,7 @@ final class EndOffsetWorkload implements WorkloadClient {
         try (RecordReader reader = clients.reader()) {
             long process = journal.newProcess();
             for (int i = 0; !stop.await(QUERY_INTERVAL); i++) {
-                // One partition per operation, because the results for two would be from different moments.
+                // Query one partition per operation, because the results for two would be from different moments.
                 var partition = new TopicPartition(plan.topic(), i % plan.partitions());
                 if (!query(reader, process, List.of(partition))) {
                     return;
@@ -49,7 +49,9 @@ final class EndOffsetWorkload implements WorkloadClient {
         }
     }
 
-    /** Returns whether the process may continue. */
+    /**
+     * Queries the end offsets once. Returns false if the outcome is unknown, which ends this process of the history.
+     */
     private boolean query(RecordReader reader, long process, Collection<TopicPartition> partitions) {
         EventPayload request = Journal.unknownOffsets(partitions);
         journal.recorder().invoke(process, "end", request, Details.NONE);

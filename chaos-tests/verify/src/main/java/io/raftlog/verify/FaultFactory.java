@@ -36,9 +36,9 @@ final class FaultFactory {
     private static final int MAX_DELAY_MS = 300;
     private static final int MAX_FLAP_MS = 1_200;
     private static final int MAX_FSYNC_DELAY_MS = 300;
-    /** A year, which is longer than topics keep their records. */
+    /** The largest clock jump is a year, which is longer than topics keep their records. */
     private static final int MAX_JUMP_SECONDS = 365 * 24 * 60 * 60;
-    /** Below the limit at which a node refuses records, but enough to continue. */
+    /** Free space that is below the limit at which a node refuses records, but enough for it to keep running. */
     private static final long LOW_SPACE_BYTES = 24 << 20;
 
     private FaultFactory() {}
@@ -86,7 +86,7 @@ final class FaultFactory {
         return random.nextBoolean() ? Passage.HELD : Passage.SWALLOWED;
     }
 
-    /** Forward or backward, by seconds, hours or months, with about equal probability. */
+    /** A random clock jump: forward or backward, and about equally likely to be seconds, hours or months. */
     private static Duration jump(Random random) {
         double seconds = Math.pow(MAX_JUMP_SECONDS, random.nextDouble());
         return Duration.ofMillis((long) (seconds * 1_000)).multipliedBy(random.nextBoolean() ? 1 : -1);

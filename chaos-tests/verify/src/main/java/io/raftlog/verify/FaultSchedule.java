@@ -13,8 +13,8 @@ import java.util.TreeSet;
 
 /**
  * An endless series of random faults from a seed. Each round contains every kind once, in random order, so that a short
- * run covers as many kinds as possible. One in three is combined with a second fault on the same node, if one of the
- * other kinds allows it.
+ * run covers as many kinds as possible. One fault in three is combined with a second fault on the same node, if a
+ * selected kind is compatible.
  *
  * <p>Confined to one thread.
  */

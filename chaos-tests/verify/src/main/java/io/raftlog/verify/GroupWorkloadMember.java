@@ -17,8 +17,8 @@ import java.util.TreeSet;
 
 /**
  * One group member, from joining to leaving. It commits the records that it has received, and reads committed offsets.
- * It is two processes of the history, one that polls, and one that joins, leaves and commits, because partitions are
- * assigned and revoked during a poll.
+ * Partitions are assigned and revoked during a poll, so the history has two processes for the member: one polls, and
+ * the other joins, leaves and commits.
  *
  * <p>Confined to one thread.
  */
@@ -30,7 +30,7 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
     private final long pollProcess;
     private final long memberProcess;
     private final RecordReader reader;
-    /** For each partition that is owned and had records since the last commit: the offset after the last one. */
+    /** The next offset to commit, for each owned partition that has delivered records since the last commit. */
     private final Map<TopicPartition, Long> uncommitted = new HashMap<>();
 
     private final Set<TopicPartition> owned = new HashSet<>();
@@ -44,7 +44,9 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
         this.reader = clients.member(group, plan.topic(), this);
     }
 
-    /** Returns whether the process may continue, like the methods below. */
+    /**
+     * Polls once. Like the methods below, returns false if the outcome is unknown, which ends the history's process.
+     */
     boolean poll() {
         rebalanced.clear();
         journal.recorder().invoke(pollProcess, "poll", Journal.polling(), group());
@@ -62,7 +64,10 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
         }
     }
 
-    /** One request per partition: after a refusal for one, the outcome for the others would be unclear. */
+    /**
+     * Commits each partition in its own request. If a request for several partitions were refused for one of them, the
+     * outcome for the others would be unclear.
+     */
     boolean commit() {
         for (TopicPartition partition : List.copyOf(uncommitted.keySet())) {
             Map<TopicPartition, Long> next = Map.of(partition, uncommitted.remove(partition));
@@ -116,7 +121,7 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
     }
 
     private void release(Set<TopicPartition> partitions) {
-        // Recorded before it happens, because another member may have the partitions from here on.
+        // Record the revocation first, because another member may own the partitions from now on.
         record("revoked", partitions);
         owned.removeAll(partitions);
         uncommitted.keySet().removeAll(partitions);
@@ -141,10 +146,11 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
     }
 
     /**
-     * Members change their generation at different times. So the generation of a commit is compared only with those in
-     * which members were assigned the partition, not with {@code gen} of any member.
+     * The history's details of a commit. Members change their generation at different times, so the commit carries
+     * {@code memberEpoch} instead of {@code gen}. The checker then compares it only with the generations in which
+     * members were assigned the same partition.
      *
-     * @param epoch 0 while the member is about to join again: then the generation is unknown
+     * @param epoch the member's generation; 0 if it is unknown because the member is about to rejoin
      */
     static Details committing(String group, long epoch) {
         Details details = Details.of("g", group);

@@ -7,12 +7,12 @@ import java.util.Set;
  *
  * <p>Immutable.
  *
- * @param fault exactly what was done
+ * @param fault an exact description of the fault
  * @param nodes the affected nodes
- * @param effective whether it had an effect: a cut link that was not used had none
+ * @param effective whether the fault had an effect; cutting an unused link has none
  * @param healedNanos when it was healed
  * @param recoveredNanos when the cluster had recovered completely
- * @param problem what failed in the fault itself, or had not recovered after the timeout; empty if nothing
+ * @param problem why injecting or healing failed, or what had not recovered after the timeout; empty if all went well
  */
 public record InjectedFault(
         String kind,

@@ -35,7 +35,7 @@ final class Injection {
         this.harmedBefore = testbed.network().harmedBytes();
     }
 
-    /** Injects a fault. If it does not last, it is healed when this returns. */
+    /** Injects a fault. A fault that does not {@link Fault#lasts last} is already healed when this method returns. */
     static Injection begin(Fault fault, Testbed testbed, HistoryRecorder recorder) {
         Injection injection = new Injection(fault, testbed, recorder);
         injection.attempt(() -> fault.inject(testbed));
@@ -79,7 +79,10 @@ final class Injection {
         }
     }
 
-    /** Faults of processes and files always have an effect; those of a network or disk only if it was used. */
+    /**
+     * Whether the fault had an effect. Faults of processes and files always do; faults of a link or a disk do only if
+     * it was used.
+     */
     private boolean hadEffect() {
         return switch (fault.kind()) {
             case CUT, ONE_WAY, SLOW, FLAP -> testbed.network().harmedBytes() > harmedBefore;
@@ -103,7 +106,7 @@ final class Injection {
         };
     }
 
-    /** The connections of its nodes with others. */
+    /** The number of open connections between the fault's nodes and other nodes. */
     private int connections() {
         return fault.nodes().stream()
                 .flatMap(node -> testbed.linksOf(node).stream())
@@ -115,7 +118,7 @@ final class Injection {
         recorder.nemesis(
                 fault.kind().label(),
                 EventPayload.json(fault.nodes().stream().map(node -> "n" + node).toList()),
-                // Always true: only one node is broken at a time.
+                // A majority is always healthy, because only one node is broken at a time.
                 Details.of("step", step).with("what", fault.description()).with("majority", true));
     }
 }

@@ -69,7 +69,7 @@ public final class Journal {
             }
             recorder.info(process, function, request, withError);
         } else {
-            // The client library does not declare such exceptions, so the checker must see it.
+            // The client library does not declare this exception. Record it, so that the checker reports it.
             recorder.info(process, function, request, details.with("err", cause.toString()));
         }
         counters.unknown();

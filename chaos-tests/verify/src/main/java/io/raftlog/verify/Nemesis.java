@@ -87,7 +87,7 @@ final class Nemesis {
         return done.stream().allMatch(fault -> fault.problem().isEmpty());
     }
 
-    /** Returns the second fault; both are over then. */
+    /** Injects a second fault during the first, heals both, and returns the second. */
     private Injection overlap(Injection first, PlannedFault planned, Overlap overlap, int node)
             throws InterruptedException {
         sleep(overlap.after());

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * <p>Confined to one thread.
  */
 final class NodeLogs {
-    /** The limit per node, so that a repeated message does not flood the history. */
+    /** The most log records that are recorded per node, so that a repeated message does not flood the history. */
     static final int MAX_RECORDS = 200;
 
     private static final int MAX_LINES = 12;
@@ -32,7 +32,7 @@ final class NodeLogs {
     private final HistoryRecorder recorder;
 
     NodeLogs(List<InjectedFault> faults, HistoryRecorder recorder) {
-        // Logs have the time of day, the recorder has its own nanoseconds. No fault changes the machine's clock.
+        // Convert nanoTime to the wall clock time that logs use. No fault changes the machine's clock.
         Instant now = Instant.now();
         long nanos = System.nanoTime();
         this.faults = faults.stream()
@@ -45,7 +45,7 @@ final class NodeLogs {
         this.recorder = recorder;
     }
 
-    /** Returns the nodes for which not all lines were recorded, as text. */
+    /** Records the unexplained log records. Returns a message for each node that has more than the limit. */
     List<String> record(List<NodeReport> nodes) throws IOException {
         List<String> problems = new ArrayList<>();
         for (NodeReport node : nodes) {

@@ -30,9 +30,9 @@ import java.util.Set;
  * <p>Immutable.
  *
  * @param after the delay since the start of the first fault
- * @param longer by how much one fault outlasts the other
- * @param outlasts whether this one lasts longer, if possible
- * @param seed of all other random decisions
+ * @param longer how long after one of the two faults the other is healed
+ * @param outlasts whether the second fault is healed last, if {@link #endsLast} allows a choice
+ * @param seed the seed for all other random decisions
  */
 public record Overlap(FaultKind kind, Duration after, Duration longer, boolean outlasts, long seed) {
     /** Faults that separate a node from the majority. */
@@ -47,8 +47,8 @@ public record Overlap(FaultKind kind, Duration after, Duration longer, boolean o
     }
 
     /**
-     * The kinds that can be combined with this one. Never two conditions of the same links, because a link has only
-     * one, and no fault that needs a running process if there is none.
+     * The kinds of fault that may overlap {@code first}. Two faults never set the state of the same links, because a
+     * link has only one state. A fault that needs a running process never follows one that stops the process.
      */
     static Set<FaultKind> possibleWith(FaultKind first) {
         Set<FaultKind> possible = EnumSet.noneOf(FaultKind.class);
@@ -77,7 +77,8 @@ public record Overlap(FaultKind kind, Duration after, Duration longer, boolean o
     }
 
     /**
-     * Whether this fault is healed last. A node that is started must reach a majority, or it would never become ready.
+     * Whether this second fault is healed after the first. A stopped node is always started after its links are healed,
+     * because it becomes ready only when it reaches a majority.
      */
     boolean endsLast(FaultKind first) {
         if (STOPPING.contains(first) && ISOLATING.contains(kind)) {

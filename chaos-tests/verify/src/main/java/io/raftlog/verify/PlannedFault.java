@@ -10,9 +10,9 @@ import java.util.Optional;
  * <p>Immutable.
  *
  * @param afterAcks how many records of the first partition must be acknowledged after the last fault
- * @param pause the delay after that
- * @param hold how long it lasts; ignored for faults that do not last
- * @param seed of all other random decisions
+ * @param pause the delay between those acknowledgements and the fault
+ * @param hold how long the fault lasts; ignored for faults that end by themselves
+ * @param seed the seed for all other random decisions
  * @param overlap a second fault on the same node
  */
 public record PlannedFault(
@@ -29,7 +29,7 @@ public record PlannedFault(
         }
     }
 
-    /** Without a second fault. */
+    /** Creates a planned fault without an overlapping second fault. */
     public PlannedFault(FaultKind kind, FaultTarget target, int afterAcks, Duration pause, Duration hold, long seed) {
         this(kind, target, afterAcks, pause, hold, seed, Optional.empty());
     }

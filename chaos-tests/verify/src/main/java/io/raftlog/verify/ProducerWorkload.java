@@ -12,16 +12,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A producer with a few sends in flight, each as a process of its own. After a send with an unknown outcome it waits
- * for the others and continues with a new client.
+ * A producer with a few sends in flight, each of which is a separate process in the history. After a send with an
+ * unknown outcome it waits for the others and continues with a new client.
  *
- * <p>Confined to its thread, except for the callbacks, which run on the producer's.
+ * <p>Confined to its thread, except for the callbacks, which run on the producer's thread.
  */
 final class ProducerWorkload implements WorkloadClient {
     private static final int MAX_IN_FLIGHT = 4;
     private static final int KEYS = 40;
     private static final int MAX_PADDING = 600;
-    /** Used by every other lane: shorter than the faults, so that some outcomes are unknown. */
+    /** Every second lane uses this delivery timeout. It is shorter than the faults, so some outcomes are unknown. */
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(3);
 
     private static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);
@@ -70,7 +70,7 @@ final class ProducerWorkload implements WorkloadClient {
         }
     }
 
-    /** The delay with which all lanes together keep the rate. */
+    /** A random delay between two sends, chosen so that all lanes together send at the planned rate. */
     private Duration pause() {
         double nanos = TimeUnit.SECONDS.toNanos(1) * plan.lanes() / plan.rate();
         return Duration.ofNanos((long) (nanos * 2 * random.nextDouble()));

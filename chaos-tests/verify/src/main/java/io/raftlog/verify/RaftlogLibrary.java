@@ -35,15 +35,15 @@ import java.util.function.UnaryOperator;
 /**
  * raftlog's own client.
  *
- * @param transactionalSenders of another library, because this one has transactions only for group members; may be
- *     empty
+ * @param transactionalSenders transactional producers from another library, if any; raftlog's client has transactions
+ *     only for group members
  */
 public record RaftlogLibrary(ClientConfig config, Optional<Function<String, TransactionalSender>> transactionalSenders)
         implements ClientLibrary {
     private static final int REQUEST_TIMEOUT_SECONDS = 60;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-    /** Without transactional producers. */
+    /** Creates the library without transactional producers. */
     public RaftlogLibrary(ClientConfig config) {
         this(config, Optional.empty());
     }

@@ -25,7 +25,7 @@ public interface RecordReader extends AutoCloseable {
     /** The committed offsets; omits partitions that have no committed offset. */
     Map<TopicPartition, Long> committed(Collection<TopicPartition> partitions);
 
-    /** The generation or epoch of its membership; 0 while it has none. */
+    /** The consumer's generation or member epoch; 0 while it is not a member of a group. */
     int epoch();
 
     @Override

@@ -22,31 +22,35 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Compares the replicas on the disks of stopped nodes byte by byte. The log files of a partition are compared as if
- * they were one, because segments may end at different offsets; and so are their indexes of aborted transactions. Each
- * replica deletes and compacts by itself, so of such partitions only what all replicas must have is compared.
+ * Compares the replicas on the disks of stopped nodes byte by byte. The segments of a partition are concatenated first,
+ * because replicas may roll segments at different offsets. So are the indexes of aborted transactions. Each replica
+ * runs retention and compaction independently, so for partitions that use them, only the data that all replicas must
+ * have is compared.
  *
  * <p>Immutable.
  *
  * @param partitions the number of compared partitions
  * @param bytes the number of equal bytes, counted once
- * @param differences as text
+ * @param differences a description of each difference
  */
 record ReplicaComparison(int partitions, long bytes, List<String> differences) {
     private static final int BUFFER_BYTES = 1 << 16;
     private static final String LOG = ".log";
     private static final String ABORTED = ".txnindex";
 
-    /** A batch begins with its base offset, and the number of bytes after this length. */
+    /**
+     * The position at which a batch's length field ends. The field follows the base offset, and counts the bytes after
+     * itself.
+     */
     private static final int LENGTH_END = Long.BYTES + Integer.BYTES;
 
-    /** What may have removed records of a partition, and so what is compared. */
+    /** How records may have been removed from a partition, which decides what is compared. */
     enum Cleanup {
-        /** All bytes. */
+        /** Nothing was removed, so all bytes are compared. */
         NONE,
-        /** The bytes from the first offset that all replicas have. */
+        /** The bytes are compared from the first offset that all replicas have. */
         DELETION,
-        /** The end of the log, and the offset and value of the last record of each key that is not deleted. */
+        /** The end offset is compared, and the offset and value of the last record of each key that is not deleted. */
         COMPACTION
     }
 
@@ -56,7 +60,8 @@ record ReplicaComparison(int partitions, long bytes, List<String> differences) {
 
     /**
      * @param data the data directory of each node, by its number
-     * @param existing by the name of their directory; others are of deleted topics, and may be half removed
+     * @param existing the partitions to compare, by directory name; other directories belong to deleted topics and may
+     *     be half removed
      */
     static ReplicaComparison of(Map<Integer, Path> data, Map<String, Cleanup> existing) throws IOException {
         long bytes = 0;
@@ -75,7 +80,7 @@ record ReplicaComparison(int partitions, long bytes, List<String> differences) {
         return new ReplicaComparison(existing.size(), bytes, differences);
     }
 
-    /** Returns the size of the first replica. */
+    /** Compares each replica with the first and adds to {@code differences}. Returns the size of the first replica. */
     private static long compare(String name, Map<Integer, Path> replicas, Cleanup cleanup, List<String> differences)
             throws IOException {
         Map.Entry<Integer, Path> reference = replicas.entrySet().iterator().next();
@@ -136,7 +141,7 @@ record ReplicaComparison(int partitions, long bytes, List<String> differences) {
                         .formatted(name, one.getOrDefault(name, "absent"), other.getOrDefault(name, "absent")));
     }
 
-    /** Descriptions of the end and of each key, by their names. */
+    /** What is compared of a compacted log: its end offset, and the last value and offset of each key, as text. */
     private static Map<String, String> lastValues(Path directory) throws IOException {
         Map<String, String> values = new TreeMap<>();
         try (InputStream log = open(directory, LOG)) {
@@ -193,7 +198,7 @@ record ReplicaComparison(int partitions, long bytes, List<String> differences) {
         return sum;
     }
 
-    /** Sorted by name, which is the first offset in twenty digits. */
+    /** The files with this suffix, in offset order: each name is a base offset padded to twenty digits. */
     private static List<Path> files(Path directory, String kind) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.filter(file -> file.getFileName().toString().endsWith(kind))

@@ -10,7 +10,7 @@ import java.util.Map;
  *
  * <p>Immutable.
  *
- * @param command with the seed and all options that matter
+ * @param command the command line, with the seed and all options that matter
  */
 public record ReproductionCommand(String command) {
     List<String> lines(Map<String, String> skipped) {

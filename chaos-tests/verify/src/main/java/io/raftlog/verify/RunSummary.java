@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  * Combines the checker's verdict on the history with the problems of the run itself.
  *
  * @param finalReadCounts the number of records in the final read of each topic
- * @param problems found during the run
+ * @param problems the problems that the run itself found, outside of the history
  */
 record RunSummary(
         VerifyPlan plan,
@@ -81,7 +81,7 @@ record RunSummary(
                 report.root().toString());
     }
 
-    /** Anomalies outweigh a lack of coverage. */
+    /** Combines the verdicts. A run with anomalies or problems is invalid, even if its coverage is too low. */
     private String verdict(CheckerResult checked, List<String> vacuous) {
         if (checked.verdict().equals("invalid") || !problems.isEmpty()) {
             return "invalid";

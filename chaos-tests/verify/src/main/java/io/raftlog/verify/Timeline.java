@@ -45,7 +45,7 @@ record Timeline(long beganNanos, List<InjectedFault> faults, List<AckRate.Second
         return svg.append("</svg>\n").toString();
     }
 
-    /** Dark while the fault lasts, light until the cluster has recovered. */
+    /** Draws a fault as a bar: dark while the fault lasts, then light until the cluster has recovered. */
     private void bar(StringBuilder svg, InjectedFault fault, int y) {
         double from = x(fault.beganNanos());
         double healed = x(fault.healedNanos());
@@ -113,7 +113,7 @@ record Timeline(long beganNanos, List<InjectedFault> faults, List<AckRate.Second
         return LEFT + WIDTH * Math.min(1, Math.max(0, second / length()));
     }
 
-    /** In seconds; at least one. */
+    /** The length of the time axis in seconds; at least one. */
     private int length() {
         long last =
                 faults.stream().mapToLong(InjectedFault::recoveredNanos).max().orElse(beganNanos);

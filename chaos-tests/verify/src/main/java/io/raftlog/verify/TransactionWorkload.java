@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs producers with one transactional id, one after the other. Each writes to several partitions in transactions, and
- * commits or aborts them. It leaves its last transaction open, and tries to commit it after its successor has fenced
- * it: this must have no effect.
+ * commits or aborts them. Each producer leaves its last transaction open, and tries to commit after the next producer
+ * has fenced it. That commit must have no effect.
  *
  * <p>Confined to its thread.
  */
 public final class TransactionWorkload implements WorkloadClient {
-    /** The first lane of these records; those of other clients are below. */
+    /** The first lane number for this workload's values. Ordinary producers and copiers use lower numbers. */
     private static final int FIRST_LANE = 2_000;
 
     private static final int MAX_TRANSACTIONS = 100;
@@ -82,7 +82,7 @@ public final class TransactionWorkload implements WorkloadClient {
         }
     }
 
-    /** The history has this transaction as one that certainly never happens. */
+    /** Tries to commit the fenced producer's open transaction, which the history already records as failed. */
     private void commitFenced() {
         if (predecessor != null) {
             try {
@@ -148,12 +148,12 @@ public final class TransactionWorkload implements WorkloadClient {
             sender.begin();
             send(sender, records);
         } catch (RaftlogException e) {
-            // The open transaction then has fewer records, which is fine.
+            // The open transaction just has fewer records, which is fine.
         }
         neverCommitted(process, request, false);
     }
 
-    /** Returns the response once all records are written. */
+    /** Sends the records, waits until all are acknowledged, and returns their offsets as a payload for the history. */
     private static EventPayload send(TransactionalSender sender, List<Write> records) {
         List<CompletableFuture<RecordMetadata>> responses = new ArrayList<>();
         for (Write record : records) {

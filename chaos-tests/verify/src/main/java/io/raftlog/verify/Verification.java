@@ -36,7 +36,7 @@ public final class Verification {
 
     private final ClientLibrary clients;
 
-    /** Empty for a cluster that must not be broken or restarted; then only the history of its clients is checked. */
+    /** Empty if the cluster must not be broken or restarted. In that case only the clients' history is checked. */
     private final Optional<Testbed> testbed;
 
     private final VerifyPlan plan;
@@ -56,7 +56,7 @@ public final class Verification {
     /**
      * Verifies a cluster on this machine; its nodes are stopped afterwards.
      *
-     * @param clients for this cluster
+     * @param clients the client library, configured for this cluster
      * @param progress called for each step
      */
     public static VerifyResult run(Testbed testbed, ClientLibrary clients, VerifyPlan plan, Consumer<String> progress)
@@ -95,7 +95,7 @@ public final class Verification {
         if (!unhealthy.isEmpty()) {
             throw new UnhealthyClusterException(unhealthy);
         }
-        // All times are relative to this moment.
+        // The run's clock starts here: all reported times are relative to this moment.
         return new Verification(clients, testbed, plan, progress).run(report);
     }
 
@@ -164,7 +164,7 @@ public final class Verification {
     /** Restarts the nodes and reads all topics; returns the number of records in each. */
     private Map<String, Long> restartAndRead(Workload workload, Journal journal) throws InterruptedException {
         if (testbed.isPresent()) {
-            // A restart would hide a replica that hangs, so all replicas must have caught up before it.
+            // A restart would hide a stuck replica, so all replicas must catch up first.
             awaitConvergence("before the restart");
         }
         testbedStep("restarting all nodes", Testbed::restartAll);

@@ -14,9 +14,9 @@ import java.util.TreeMap;
 /**
  * The settings of a run.
  *
- * @param duration of the workload, after its ramp-up; faults may extend it
- * @param faultsWithin faults that have not begun by then are dropped
- * @param faults one after the other; empty for none
+ * @param duration how long the workload runs after its ramp-up; faults may extend it
+ * @param faultsWithin faults that have not begun within this time are dropped
+ * @param faults the faults to inject, in order; empty for a run without faults
  * @param skipped requested faults that are not possible, with the reason
  * @param report a new or empty directory
  */

@@ -7,9 +7,9 @@ import java.util.Map;
  * The result of a run. Times are seconds since its start.
  *
  * @param verdict {@code valid}, {@code invalid}, {@code unknown} (the checker could not decide) or {@code vacuous}
- * @param workloads what each workload with topics or a protocol of its own has done
+ * @param workloads the counters of each workload that has its own topics or its own protocol
  * @param anomalies the number of each anomaly, root causes first
- * @param problems found by the run itself, not in the history
+ * @param problems the problems that the run itself found, outside of the history
  * @param vacuous why the run proves nothing, even without anomalies
  * @param skipped requested faults that are not possible here, with the reason
  */
@@ -30,16 +30,22 @@ public record VerifyResult(
         List<String> vacuous,
         String report) {
     /**
-     * @param acknowledged sends
-     * @param retried those whose first attempt had been written, but was acknowledged only by a retry
-     * @param succeeded operations of any kind
+     * @param acknowledged the sends that were acknowledged
+     * @param retried the sends that the first attempt wrote, but only a retry got acknowledged
+     * @param succeeded the operations of any kind that succeeded
      * @param refused operations that certainly did not happen
      * @param unknown operations with an unknown outcome
-     * @param read records, counted each time they were read
+     * @param read the records that were read, counted once per read
      */
     public record Counts(long acknowledged, long retried, long succeeded, long refused, long unknown, long read) {}
 
-    /** @param lasted until it was healed; {@code recovered} until the cluster had recovered completely */
+    /**
+     * One fault of the run.
+     *
+     * @param bit whether the fault had an effect
+     * @param lasted the time until the fault was healed
+     * @param recovered the time from the healing until the cluster had recovered completely
+     */
     public record FaultResult(
             String kind, String fault, boolean bit, double at, double lasted, double recovered, String problem) {}
 

@@ -17,7 +17,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  */
 final class Workload implements AutoCloseable {
     private static final Duration RETRY_BACKOFF = Duration.ofMillis(200);
-    /** Must be longer than any timeout of a client. */
+    /** How long the clients may take to stop. It must be longer than any timeout of a client. */
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(90);
 
     /** The timeout for each stage of the ramp-up. */
@@ -72,9 +72,9 @@ final class Workload implements AutoCloseable {
     }
 
     /**
-     * Starts the clients in stages: producers and consumers, then transactions, then the library's own workloads. Cold
-     * JVMs that get all clients at once respond later than the short request timeouts, and the retries keep them
-     * overloaded.
+     * Starts the clients in stages: producers and consumers, then transactions, then the library's own workloads. If
+     * all clients started at once, nodes with cold JVMs would miss the short request timeouts, and the retries would
+     * keep them overloaded.
      */
     void start() throws InterruptedException {
         for (int i = 0; i < threads.size(); i++) {
@@ -86,7 +86,7 @@ final class Workload implements AutoCloseable {
         counters.endRampUp();
     }
 
-    /** Waits for as many acknowledgements as one second should have. If they do not come, the checker reports it. */
+    /** Waits for one second's worth of acknowledgements. Gives up after the timeout; the checker reports the gap. */
     private void awaitOneSecondOfSends() throws InterruptedException {
         double target = counters.acknowledged() + rate;
         long deadline = System.nanoTime() + STAGE_TIMEOUT.toNanos();
@@ -159,7 +159,7 @@ final class Workload implements AutoCloseable {
         return List.copyOf(failures);
     }
 
-    /** Stops what still runs, without waiting. */
+    /** Tells the remaining clients to stop and interrupts them, without waiting. */
     @Override
     public void close() {
         stop.request();

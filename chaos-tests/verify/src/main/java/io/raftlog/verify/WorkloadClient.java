@@ -2,7 +2,7 @@ package io.raftlog.verify;
 
 /** A client of the workload. It is restarted after failures until the workload is over. */
 public interface WorkloadClient {
-    /** Part of its thread's name. */
+    /** The client's name, which is part of its thread's name. */
     String name();
 
     /**

@@ -45,7 +45,7 @@ final class WorkloadCounters {
         }
     }
 
-    /** A valid send ended without an acknowledgement; it is also counted as refused or unknown. */
+    /** Notes that a valid send ended without an acknowledgement. It is also counted as refused or unknown. */
     void unacknowledged() {
         ackRate.unacknowledged(System.nanoTime());
     }
@@ -59,7 +59,7 @@ final class WorkloadCounters {
         ackRate.unknownOutcome(System.nanoTime());
     }
 
-    /** An operation other than a send succeeded. */
+    /** Counts a successful operation other than a send. */
     void succeeded(long recordsRead) {
         operations.increment();
         read.add(recordsRead);
@@ -86,7 +86,7 @@ final class WorkloadCounters {
         return acknowledged() - acknowledgedInRampUp;
     }
 
-    /** Sends whose first attempt had been written, but was acknowledged only by a retry. */
+    /** The number of sends that the first attempt wrote, but only a retry got acknowledged. */
     long retriedSends() {
         return retried.sum();
     }

@@ -7,13 +7,13 @@ import java.util.List;
  *
  * <p>Immutable.
  *
- * @param lanes producers; each keeps its own order
+ * @param lanes the number of producers; the order of records is checked for each one
  * @param rate sends per second, over all lanes
- * @param pollers consumers that read every partition
- * @param members of a consumer group
- * @param copiers members of a group that copies the topic in transactions, and as many other transactional producers if
- *     the client library has them
- * @param seed of keys and sizes, and of when clients are replaced
+ * @param pollers the number of consumers that read every partition
+ * @param members the number of members of the consumer group
+ * @param copiers the number of members of a group that copies the topic in transactions; as many standalone
+ *     transactional producers run too, if the client library has them
+ * @param seed the seed for keys, sizes and the moments at which clients are replaced
  */
 public record WorkloadPlan(
         String topic,
@@ -42,13 +42,13 @@ public record WorkloadPlan(
         return topic;
     }
 
-    /** The topic that transactions write to, and the group that copies. */
+    /** The plan for the topic that transactions write to, and for the group that copies to it. */
     WorkloadPlan copies() {
         return new WorkloadPlan(
                 topic + "-copies", partitions, replicationFactor, lanes, rate, pollers, members, 0, seed);
     }
 
-    /** Whether a transactional id is one of this run's: of a member of its group, or of another producer. */
+    /** Whether a transactional id belongs to this run: to a member of the copying group, or to another producer. */
     public boolean isOwn(String transactionalId) {
         return transactionalId.startsWith(copies().group() + "/");
     }
@@ -58,7 +58,7 @@ public record WorkloadPlan(
         return topic + "." + suffix;
     }
 
-    /** Whether this is its topic or group, or one of {@link #ownName}. */
+    /** Whether the name is that of this run's topic or group, or was made by {@link #ownName}. */
     public boolean isOwnName(String name) {
         return name.equals(topic) || name.startsWith(ownName(""));
     }
@@ -82,7 +82,7 @@ public record WorkloadPlan(
         return new WorkloadPlan(topic, partitions, replicas, lanes, rate, pollers, members, copiers, seed);
     }
 
-    /** For clusters at level 1, which has no transactions. */
+    /** A copy of this plan without transactions, which cluster level 1 does not support. */
     public WorkloadPlan withoutTransactions() {
         return new WorkloadPlan(topic, partitions, replicationFactor, lanes, rate, pollers, members, 0, seed);
     }

@@ -66,7 +66,7 @@ class DemoHistoryTest {
         assertThat(DemoHistory.idOf(null, bytes("key"), bytes("value 7"))).isEqualTo(DAMAGED);
     }
 
-    /** The verdict if four records are acknowledged in order, and these values are read from offset 0. */
+    /** The verdict when four records are acknowledged in order, and these values are read from offset 0. */
     private static DemoVerdict verdict(Value... read) {
         DemoHistory history = new DemoHistory("t", 1);
         for (int id = 0; id < 4; id++) {

@@ -57,7 +57,7 @@ class CheckedValueProperties {
                 .isEqualTo(same);
     }
 
-    /** A lone half of a surrogate pair has no UTF-8. */
+    /** Replaces unpaired surrogates, which UTF-8 cannot encode. */
     private static String encodable(String text) {
         return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
     }

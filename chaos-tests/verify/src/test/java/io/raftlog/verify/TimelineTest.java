@@ -49,7 +49,7 @@ class TimelineTest {
                 List.of(new AckRate.Second(10, 0), new AckRate.Second(0, 3), new AckRate.Second(5, 0));
         Document drawn = draw(new Timeline(0, List.of(), seconds));
 
-        // The background, a bar for each second, one mark.
+        // The rectangles are the background, one bar for each of the three seconds, and one mark.
         assertThat(drawn.getElementsByTagName("rect").getLength()).isEqualTo(1 + 3 + 1);
     }
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param bootstrapServers some nodes of the cluster; one reachable node is enough to discover the others
  * @param clientId a name for this client in the logs of the nodes
  * @param requestTimeout the limit for one call, including redirects and retries
- * @param clusterId the only cluster to connect to; null for the cluster of the first node that responds
+ * @param clusterId the id of the only cluster to connect to; null to accept the cluster of the first node that responds
  */
 public record ClientConfig(
         List<NodeAddress> bootstrapServers,

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Reads records, either from partitions that the application assigns, or as a member of a consumer group ({@link
  * ConsumerBuilder#group}), where each partition is read by one member. A consumer sees only records that are on disk on
- * a majority of replicas, in offset order, each once. A record that was seen does not disappear. It sees the records of
- * a transaction once that is committed, and never those of an aborted one.
+ * a majority of replicas, in offset order, each once. A record that was seen does not disappear. The records of a
+ * transaction are visible once it is committed; those of an aborted transaction never are.
  *
  * <p>The position of a partition is the offset of the record that the next {@link #poll} returns first. Records after
  * it are prefetched in the background, up to {@link ConsumerBuilder#prefetchBytes}.
@@ -63,7 +63,7 @@ public interface Consumer<K, V> extends AutoCloseable {
     /** Sets the position: the next poll returns this partition's records from {@code offset}, inclusive. */
     void seek(TopicPartition partition, long offset);
 
-    /** Sets the position to the first record that is kept. */
+    /** Sets the position to the log start offset: the first record that is retained. */
     void seekToBeginning(Collection<TopicPartition> partitions);
 
     /** Sets the position to the current end, see {@link #endOffsets}. */
@@ -80,12 +80,12 @@ public interface Consumer<K, V> extends AutoCloseable {
 
     void resume(Collection<TopicPartition> partitions);
 
-    /** The first offset that is kept. The partitions need not be assigned. */
+    /** The log start offset of each partition. The partitions need not be assigned. */
     Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions);
 
     /**
-     * The offset after the last readable record. Includes every record that was acknowledged before this call, up to
-     * the first one of an open transaction.
+     * For each partition, the offset after the last readable record. Every record that was acknowledged before this
+     * call lies below it, unless an open transaction begins earlier: then it is the first offset of that transaction.
      */
     Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions);
 
@@ -101,7 +101,7 @@ public interface Consumer<K, V> extends AutoCloseable {
      */
     void commitSync();
 
-    /** Commits the given offsets: for each partition, that of the next record to process. See {@link #commitSync()}. */
+    /** Commits the given offsets, each of which names the next record to process. See {@link #commitSync()}. */
     void commitSync(Map<TopicPartition, Long> nextOffsets);
 
     /** Like {@link #commitSync()}, but does not wait. Commits are sent in the order of the calls. */
@@ -110,8 +110,8 @@ public interface Consumer<K, V> extends AutoCloseable {
     CompletableFuture<Void> commitAsync(Map<TopicPartition, Long> nextOffsets);
 
     /**
-     * Commits these offsets even if they are lower than the committed ones, which no other call does, and continues
-     * reading there.
+     * Commits these offsets even if they are lower than the committed ones, and continues reading from them. No other
+     * method can move a committed offset backward.
      */
     void rewind(Map<TopicPartition, Long> nextOffsets);
 
@@ -126,7 +126,7 @@ public interface Consumer<K, V> extends AutoCloseable {
 
     /**
      * Closes the consumer. With automatic commits, a group member first commits what is processed. The records of the
-     * last poll are not included, because no later poll has confirmed them. Then it leaves the group.
+     * last poll are not included, because no later poll has confirmed them. Then the member leaves the group.
      */
     @Override
     void close();

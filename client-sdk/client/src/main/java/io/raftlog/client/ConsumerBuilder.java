@@ -40,8 +40,8 @@ public interface ConsumerBuilder<K, V> {
     ConsumerBuilder<K, V> topics(String... topics);
 
     /**
-     * How often the offsets of processed records are committed, in the background. Default: every second. Not for
-     * {@link #process}.
+     * How often the offsets of processed records are committed, in the background. Default: every second. Does not
+     * apply to {@link #process}, which uses {@link ProcessOptions#commitInterval}.
      */
     ConsumerBuilder<K, V> commitEvery(Duration interval);
 
@@ -80,8 +80,8 @@ public interface ConsumerBuilder<K, V> {
     Subscription process(RecordProcessor<K, V> processor, ProcessOptions options);
 
     /**
-     * A publisher of the group's records. Each subscriber is a member of its own. It receives the records of a
-     * partition in order, on a thread that it may block. A record counts as processed when {@code onNext} returns.
+     * A publisher of the group's records. Each subscriber joins the group as a separate member. It receives the records
+     * of a partition in order, on a thread that it may block. A record counts as processed when {@code onNext} returns.
      * Requires {@link #group} and {@link #topics}.
      */
     Flow.Publisher<ConsumerRecord<K, V>> publisher();

@@ -20,7 +20,7 @@ public final class ConsumerRecord<K, V> {
     private final Serde<K> keys;
     private final Serde<V> values;
 
-    /** Consumers create records. An application needs this only to test its handlers. */
+    /** Creates a record. Applications need this constructor only to test their handlers. */
     public ConsumerRecord(
             TopicPartition topicPartition, Record record, int leaderEpoch, Serde<K> keys, Serde<V> values) {
         this.topicPartition = topicPartition;
@@ -90,7 +90,7 @@ public final class ConsumerRecord<K, V> {
                 .toList();
     }
 
-    /** Topic, partition and offset; never the content. */
+    /** Shows topic, partition and offset, but never the key or value. */
     @Override
     public String toString() {
         return topicPartition + "@" + offset();

@@ -18,7 +18,7 @@ public final class ConsumerRecords<K, V> implements Iterable<ConsumerRecord<K, V
     private final List<ConsumerRecord<K, V>> all;
     private final Map<TopicPartition, List<ConsumerRecord<K, V>>> byPartition;
 
-    /** Consumers create these. An application needs this only in its tests. The lists are not copied. */
+    /** Creates a poll result without copying the lists. Applications need this constructor only in tests. */
     public ConsumerRecords(Map<TopicPartition, List<ConsumerRecord<K, V>>> byPartition) {
         this.byPartition = Collections.unmodifiableMap(new LinkedHashMap<>(byPartition));
         this.all = byPartition.values().stream().flatMap(List::stream).toList();

@@ -13,8 +13,7 @@ import java.util.Optional;
  * @param concurrency how many keys are processed at the same time; records with the same key, and those of one
  *     partition without a key, are processed one after the other
  * @param retryDelays the delay before each retry of a failed record; only records with the same key wait meanwhile
- * @param deadLetterTopic receives records that failed for the last time; if empty, the subscription stops at such a
- *     record
+ * @param deadLetterTopic the topic for records whose last retry failed; if empty, such a record stops the subscription
  * @param maxInFlight the number of unfinished records of a partition at which fetching it pauses
  */
 public record HandlerOptions(
@@ -43,12 +42,12 @@ public record HandlerOptions(
         return new HandlerOptions(keys, retryDelays, deadLetterTopic, maxInFlight);
     }
 
-    /** Without arguments a record is not retried. */
+    /** Sets the delay before each retry. Without arguments, a failed record is not retried. */
     public HandlerOptions withRetryDelays(Duration... delays) {
         return new HandlerOptions(concurrency, List.of(delays), deadLetterTopic, maxInFlight);
     }
 
-    /** The topic must exist. {@link DeadLetter} describes its records. */
+    /** Sets the dead letter topic, which must exist. {@link DeadLetter} describes its records. */
     public HandlerOptions withDeadLetterTopic(String topic) {
         return new HandlerOptions(concurrency, retryDelays, Optional.of(topic), maxInFlight);
     }

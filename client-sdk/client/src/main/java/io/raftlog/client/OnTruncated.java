@@ -8,7 +8,7 @@ import io.raftlog.client.error.OffsetOutOfRangeException;
 public enum OnTruncated {
     /** {@link Consumer#poll} throws {@link OffsetOutOfRangeException}, and the application decides. */
     FAIL,
-    /** Continue with the first record that is kept. */
+    /** Continue at the log start offset. */
     EARLIEST,
     /** Continue at the end. */
     LATEST

@@ -22,6 +22,6 @@ public interface Output<K, V> {
         send(ProducerRecord.of(topic, key, value));
     }
 
-    /** The same output for records of other types. */
+    /** A view of this output that serializes keys and values with other serdes. */
     <A, B> Output<A, B> as(Serde<A> keys, Serde<B> values);
 }

@@ -8,8 +8,8 @@ import java.time.Duration;
  *
  * <p>Immutable.
  *
- * @param handling the same as for a {@link RecordHandler}; a dead letter is visible together with the offset of its
- *     record, and records count as unfinished until they are committed
+ * @param handling the same options as for a {@link RecordHandler}, except that a dead letter is committed in one
+ *     transaction with the offset of its record, and records count as unfinished until they are committed
  * @param commitInterval how long output is collected before its transaction is committed
  */
 public record ProcessOptions(HandlerOptions handling, Duration commitInterval) {
@@ -26,12 +26,12 @@ public record ProcessOptions(HandlerOptions handling, Duration commitInterval) {
         return new ProcessOptions(handling.withConcurrency(keys), commitInterval);
     }
 
-    /** Without arguments a record is not retried. */
+    /** Sets the delay before each retry. Without arguments, a failed record is not retried. */
     public ProcessOptions withRetryDelays(Duration... delays) {
         return new ProcessOptions(handling.withRetryDelays(delays), commitInterval);
     }
 
-    /** The topic must exist. {@link DeadLetter} describes its records. */
+    /** Sets the dead letter topic, which must exist. {@link DeadLetter} describes its records. */
     public ProcessOptions withDeadLetterTopic(String topic) {
         return new ProcessOptions(handling.withDeadLetterTopic(topic), commitInterval);
     }

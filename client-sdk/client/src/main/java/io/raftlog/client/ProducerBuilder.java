@@ -10,7 +10,7 @@ public interface ProducerBuilder<K, V> {
 
     /**
      * How long a record waits for others to share its batch, if no batch of its partition is in flight. Default: no
-     * wait. While one is in flight, records are always collected until it is acknowledged, for at most 5 ms.
+     * wait. While a batch is in flight, records are collected until it is acknowledged, for at most 5 ms.
      */
     ProducerBuilder<K, V> linger(Duration linger);
 

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param partition the target partition; null to choose by key, or any partition if there is no key
  * @param timestamp milliseconds since 1970, or -1 for a record without a time; null for the time of sending
- * @param key null for none
+ * @param key the key; null for none
  * @param value null for a tombstone, which deletes the key in a compacted topic
  */
 public record ProducerRecord<K, V>(

@@ -37,7 +37,7 @@ public interface RaftlogClient extends AutoCloseable {
 
     <K, V> ConsumerBuilder<K, V> consumer(Serde<K> keys, Serde<V> values);
 
-    /** Closes all producers and consumers of this client, each as its own {@code close} says, then the connections. */
+    /** Closes all producers and consumers of this client by calling their {@code close}, then the connections. */
     @Override
     void close();
 }

@@ -4,9 +4,9 @@ package io.raftlog.client;
 @FunctionalInterface
 public interface RecordProcessor<K, V> {
     /**
-     * Processes one record. If it throws, what it has written is dropped, and it is called again later, as {@link
-     * ProcessOptions} say. It may also be called again after a failure of this member, for records whose output was not
-     * committed. So it should have no side effects other than its output.
+     * Processes one record. If this method throws, its output is discarded and the record is retried as the
+     * {@link ProcessOptions} specify. After a failure of this member, records whose output was not committed may be
+     * processed again. So the method should have no side effects other than its output.
      */
     void process(ConsumerRecord<K, V> record, Output<K, V> out) throws Exception;
 }

@@ -8,10 +8,10 @@ import java.util.function.Function;
  * <p>Implementations must be thread-safe; those in {@link Serdes} are.
  */
 public interface Serde<T> {
-    /** The caller must not change the returned bytes afterwards. */
+    /** Encodes a value. The caller must not change the returned bytes afterwards. */
     byte[] serialize(T value);
 
-    /** May throw any exception if the bytes are not of this type. The consumer wraps it and names the record. */
+    /** Decodes a value. May throw any exception for invalid bytes; the consumer wraps it and names the record. */
     T deserialize(byte[] bytes);
 
     /** A serde from two functions. */

@@ -49,7 +49,7 @@ public final class Serdes {
         return DOUBLE64;
     }
 
-    /** As text, {@code 123e4567-e89b-12d3-a456-426614174000}. */
+    /** A UUID as text, such as {@code 123e4567-e89b-12d3-a456-426614174000}. */
     public static Serde<UUID> uuid() {
         return UUIDS;
     }

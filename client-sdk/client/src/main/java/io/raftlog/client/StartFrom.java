@@ -8,7 +8,7 @@ import java.time.Instant;
  * <p>Immutable.
  */
 public sealed interface StartFrom {
-    /** The first record that is kept. */
+    /** The log start offset. */
     record Beginning() implements StartFrom {}
 
     /** The end: records acknowledged before the partition is assigned are not read. */

@@ -17,7 +17,7 @@ public interface Subscription extends AutoCloseable {
 
     /**
      * Completes when processing has stopped, normally after {@link #close}. Fails with {@link HandlerFailedException}
-     * if a record could not be processed, or with {@link RaftlogException} if the cluster refused.
+     * if a record could not be processed, or with {@link RaftlogException} if the cluster refused a request.
      */
     CompletableFuture<Void> whenStopped();
 

@@ -17,7 +17,7 @@ abstract class BillingGroup {
     final ModelCoordinator coordinator = new ModelCoordinator(this::partitions);
     final RaftlogClient client;
 
-    /** @param partitions of "orders" */
+    /** @param partitions the number of partitions of "orders" */
     BillingGroup(int nodes, int partitions) {
         cluster = new FakeCluster(nodes);
         cluster.createTopic("orders", partitions);

@@ -50,7 +50,7 @@ class GroupConsumerTest extends BillingGroup {
         return read;
     }
 
-    /** Polls the consumers until each has the given number of partitions. */
+    /** Polls the consumers until each of them owns {@code each} partitions. */
     @SafeVarargs
     private static void settle(int each, Consumer<String, String>... consumers) {
         await().until(() -> {

@@ -48,7 +48,7 @@ class HostileCoordinatorTest {
             FetchOffsetsResponse.class,
             GetMetadataResponse.class);
 
-    /** Four for each 10 ms, the shortest heartbeat interval, because retries count too. */
+    /** Allows four heartbeats per 10 ms, the shortest heartbeat interval, because retries count too. */
     private static final int MAX_HEARTBEATS_PER_SECOND = 400;
 
     private final FakeCluster cluster = new FakeCluster(2);
@@ -136,7 +136,7 @@ class HostileCoordinatorTest {
 
             cluster.onResponse(response -> response);
             cluster.groups().onBytes(bytes -> bytes);
-            // As when sessions end: members whose leave request was lost expire, and invented offsets are gone.
+            // Simulates session timeouts: members whose leave request was lost expire, and bogus offsets are gone.
             coordinator.expireAll();
             send(client, 1);
             // The member may have been given a heartbeat interval of a minute.

@@ -168,7 +168,7 @@ class MisledMemberTest {
         try (Consumer<String, String> consumer = member().build()) {
             first(consumer);
             misleadWith(CommitOffsetsResponse.class, response -> {
-                // No time is left for a retry, whose redirect from another node would become the reported failure.
+                // The timeout is used up so that there is no retry, whose redirect could become the reported failure.
                 cluster.clock().advance(cluster.config().requestTimeout());
                 return response.toBuilder().clearPartitions().build();
             });

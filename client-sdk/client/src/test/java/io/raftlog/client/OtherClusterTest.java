@@ -39,8 +39,8 @@ class OtherClusterTest {
             producer.send("orders", "k", "mine").join();
             addressesGoTo("other");
 
-            // A batch on a stream that ends has an unknown outcome. The next one needs a new producer id, and gets
-            // none.
+            // The batch whose stream ends has an unknown outcome. The next batch needs a new producer id, which the
+            // other cluster refuses to allocate.
             var inFlight = producer.send("orders", "k", "foreign");
             await().until(() -> cluster.foreignStreams().get() >= 4);
             cluster.clock().advance(DELIVERY_TIMEOUT);

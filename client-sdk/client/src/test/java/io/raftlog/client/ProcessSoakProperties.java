@@ -113,7 +113,7 @@ class ProcessSoakProperties {
         }
     }
 
-    /** Doubles each number. Each seventh fails the first time, after it has written. */
+    /** A member that doubles each number. The first attempt for every seventh number fails after writing its output. */
     private static Subscription member(RaftlogClient client, Map<Integer, Integer> attempts, int concurrency) {
         return client.consumer(Serdes.int32(), Serdes.int32())
                 .group("doubling")

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Output that is visible together with the offsets of the records that it was written for. */
+/** Tests that a processor's output becomes visible atomically with the offsets of its input records. */
 @Timeout(60)
 class ProcessTest {
     private static final ProcessOptions AT_ONCE =
@@ -227,7 +227,7 @@ class ProcessTest {
         pay("1");
         CompletableFuture<Void> readAgain = new CompletableFuture<>();
         AtomicInteger calls = new AtomicInteger();
-        // The calls are: start offsets, begin, commit, abort, and the first one of the next commit.
+        // The coordinator calls are: 1 start offsets, 2 begin, 3 commit, 4 abort, 5 the first call of the next commit.
         UnreliableCoordinator unreliable = new UnreliableCoordinator(coordinator, () -> {
             int call = calls.incrementAndGet();
             if (call == 5) {

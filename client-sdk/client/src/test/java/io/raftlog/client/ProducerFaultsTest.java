@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A producer under faults: lost responses, leaders that change, hang or expire it, a recreated topic. */
+/** A producer under faults: lost responses, leaders that change or hang, expired producer state, a recreated topic. */
 @Timeout(60)
 class ProducerFaultsTest {
 
@@ -200,7 +200,10 @@ class ProducerFaultsTest {
         assertThat(orders.values(0)).containsExactly("6");
     }
 
-    /** A batch that expires in flight has an unknown outcome. So the clock is frozen until the producer backs off. */
+    /**
+     * Lets a batch expire while the producer backs off. The clock is frozen until then, because a batch that expired in
+     * flight would have an unknown outcome.
+     */
     private CompletableFuture<RecordMetadata> sendAndExpireInBackoff(Producer<String, String> producer) {
         MockClock clock = cluster.clock();
         clock.freeze();

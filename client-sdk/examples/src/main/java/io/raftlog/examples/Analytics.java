@@ -68,7 +68,8 @@ public final class Analytics {
         var builder = new StreamsBuilder();
         builder.<String, String>stream(VISITS) // visitor -> "/tea,DE"
                 .groupBy((visitor, pageAndCountry) -> pageAndCountry)
-                // A visit that comes late, as after the failure of a node, counts where it belongs for a minute.
+                // A late visit, for example after a node failure, still counts in its window for a grace period of a
+                // minute.
                 .windowedBy(TimeWindows.ofSizeAndGrace(WINDOW, Duration.ofMinutes(1)))
                 .count(Materialized.as(COUNTS));
 
@@ -121,7 +122,7 @@ public final class Analytics {
         }
     }
 
-    /** The web site: some pages and countries have more visitors than others. */
+    /** Simulates the web site. Some pages and countries have more visitors than others. */
     private static void visit(String cluster) throws InterruptedException {
         var pages = List.of("/", "/tea", "/scones", "/mugs", "/about");
         var countries = List.of("DE", "FR", "IN", "BR", "JP", "US");

@@ -27,7 +27,10 @@ public final class Checkout {
 
     /** An event states what has happened. Each service decides what to do about it. */
     record Order(String id, String customer, int quantity, String item) {
-        /** As text, {@code 3f9c2a1b,ann,2,tea}: {@code ./raftlog consume checkouts} shows it. */
+        /**
+         * Stores an order as text, such as {@code 3f9c2a1b,ann,2,tea}, so {@code ./raftlog consume checkouts} can show
+         * it.
+         */
         static final Serde<Order> SERDE = Serdes.string().map(Order::parse, Order::text);
 
         static Order parse(String text) {
@@ -101,7 +104,7 @@ public final class Checkout {
                     "shop",
                     "order " + order.id() + ": " + order.customer() + " buys " + order.quantity() + " x "
                             + order.item());
-            // The key decides the partition, and a partition keeps its order: so do the orders of one customer.
+            // The key decides the partition, and a partition is ordered. So the orders of one customer stay in order.
             shop.send(TOPIC, order.customer(), order).get(); // Now it is on disk on a majority of the nodes.
             Thread.sleep(300);
         }
@@ -131,8 +134,8 @@ public final class Checkout {
     }
 
     /**
-     * After a crash, a service sees its last orders again. That does no harm to a greeting, but would take items from
-     * the stock twice. So inventory writes what it takes with process: one reservation for each order, exactly once.
+     * After a crash, a handler sees its last orders again. That is harmless for an e-mail, but would take items from
+     * the stock twice. So inventory uses {@code process}, which writes exactly one reservation for each order.
      */
     private Subscription startInventory() {
         return client.consumer(Serdes.string(), Order.SERDE)
@@ -147,7 +150,7 @@ public final class Checkout {
                         ProcessOptions.defaults());
     }
 
-    /** The sum of all reservations, by item. The topic is the only place where they are. */
+    /** The sum of all reservations, by item. It is computed from the topic, which is their only store. */
     private Map<String, Integer> reserved() {
         var sum = new TreeMap<String, Integer>();
         try (var reservations = client.consumer(Serdes.string(), Order.SERDE).build()) {

@@ -59,7 +59,7 @@ public final class Rides {
             return newest.get(id);
         }
 
-        /** How many were in a district in the last 30 seconds. The window slides with {@code nowMs}. */
+        /** How many drivers or customers were in a district in the 30 seconds before {@code nowMs}. */
         long in(String district, long nowMs) {
             return newest.values().stream()
                     .filter(position -> position.atMs > nowMs - WINDOW.toMillis())
@@ -112,7 +112,7 @@ public final class Rides {
         return line.toString();
     }
 
-    /** Reads a topic without a group, so that each process with this view has all of it. */
+    /** Reads a topic without a group, so that every process that builds this view sees all partitions. */
     private static LatestPositions follow(RaftlogClient client, String topic) {
         var view = new LatestPositions();
         var consumer = client.consumer(Serdes.string(), Position.SERDE)
@@ -131,7 +131,9 @@ public final class Rides {
         return view;
     }
 
-    /** The phones of a small city. One message in ten waits in a tunnel, and one in ten is sent twice. */
+    /**
+     * Simulates the phones of a small city. One message in ten is delayed by a tunnel, and one in ten is sent twice.
+     */
     private void send(Producer<String, Position> phones, int second) {
         long now = System.currentTimeMillis();
         var positions = new HashMap<String, Position>();

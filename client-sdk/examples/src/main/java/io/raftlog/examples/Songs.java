@@ -129,7 +129,7 @@ public final class Songs {
         System.out.println();
     }
 
-    /** The songs whose keys begin with this, most played first. */
+    /** The counts whose keys begin with the prefix, the most played song first. */
     private static List<Count> counts(KafkaStreams streams, String table, String prefix) {
         var store = streams.store(
                 StoreQueryParameters.fromNameAndType(table, QueryableStoreTypes.<String, Long>keyValueStore()));
@@ -144,7 +144,7 @@ public final class Songs {
         return counts;
     }
 
-    /** A second of listening. Each listener has favourites, and never plays some songs. */
+    /** Simulates one second of listening. Each listener has favourites, and never plays some songs. */
     private static void listen(KafkaProducer<String, String> producer) throws InterruptedException {
         var random = new Random();
         for (int i = 0; i < 20; i++) {

@@ -47,7 +47,7 @@ final class Program implements AutoCloseable {
         return printed;
     }
 
-    /** Waits for a line that contains this, and returns it. */
+    /** Waits for a line that contains {@code part}, and returns the line. */
     String awaitLine(String part) {
         return await().atMost(DEADLINE)
                 .until(
@@ -65,7 +65,7 @@ final class Program implements AutoCloseable {
         assertThat(process.exitValue()).as("%s", printed).isZero();
     }
 
-    /** As Ctrl-C does. */
+    /** Stops the program with a signal, so that its shutdown hooks run as they do on Ctrl-C. */
     @Override
     public void close() {
         process.destroy();

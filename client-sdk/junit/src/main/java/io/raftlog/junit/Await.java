@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 /** Waits for other processes by polling. */
 final class Await {
     private static final long POLL_INTERVAL_MS = 20;
-    /** Twice the client's own timeout. */
+    /** Twice the client's request timeout, so that the client's own error comes first. */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofMinutes(1);
 
     private Await() {}
@@ -28,7 +28,7 @@ final class Await {
         return found;
     }
 
-    /** Polls until the check reports no problem; after the timeout, returns the last one. */
+    /** Polls until the check reports no problem. After the timeout, returns the last problem. */
     static Optional<String> untilEmpty(Duration timeout, Supplier<Optional<String>> check) {
         long deadline = System.nanoTime() + timeout.toNanos();
         Optional<String> missing = check.get();

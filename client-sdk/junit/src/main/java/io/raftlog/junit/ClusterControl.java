@@ -17,7 +17,7 @@ public interface ClusterControl {
      */
     String bootstrapServers();
 
-    /** The same for clients of Kafka: the value of {@code bootstrap.servers}. */
+    /** The value of {@code bootstrap.servers} for Kafka clients. */
     String kafkaServers();
 
     /** The numbers of all nodes, running or not. */

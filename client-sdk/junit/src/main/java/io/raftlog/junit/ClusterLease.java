@@ -50,7 +50,7 @@ final class ClusterLease {
         control.end();
         boolean restored = false;
         try {
-            // First, because a client with unsent records waits for their responses.
+            // The cluster is healed first, because closing a client waits until its buffered records are acknowledged.
             cluster.heal();
             if (client != null) {
                 client.close();

@@ -31,9 +31,9 @@ final class ClusterReset {
         this.admin = admin;
     }
 
-    /** Throws if something cannot be deleted, with the reason. */
+    /** Deletes all groups and topics. Throws, with the reason, if something cannot be deleted. */
     void run() {
-        // A closed member has left already, or is about to.
+        // Groups are deleted first, with a short wait: a consumer that was just closed may still be leaving.
         awaitEmpty(LEAVE_TIMEOUT, this::groups);
         awaitEmpty(DELETE_TIMEOUT, () -> groups().or(this::topics).or(this::replicas));
     }
@@ -58,7 +58,7 @@ final class ClusterReset {
         return names.isEmpty() ? Optional.empty() : Optional.of("topics " + names);
     }
 
-    /** Why the group cannot be deleted; empty if it was. */
+    /** Deletes the group. Returns why that is not possible; empty if the group was deleted. */
     private Optional<String> delete(String group) {
         try {
             awaitGone(admin.deleteGroup(group));

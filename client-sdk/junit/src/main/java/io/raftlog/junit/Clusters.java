@@ -27,7 +27,7 @@ final class Clusters implements AutoCloseable {
         }
     }
 
-    /** Does not use this cluster for other tests. */
+    /** Closes the cluster, so that the next test gets a new one. */
     synchronized void discard(SharedCluster cluster) {
         running.values().remove(cluster);
         cluster.close();

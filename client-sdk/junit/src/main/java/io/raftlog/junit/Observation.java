@@ -53,7 +53,7 @@ final class Observation {
                 .or(() -> disagreement(cluster));
     }
 
-    /** Empty if the node is healthy. */
+    /** What is wrong with the node; empty if it is healthy. */
     private static String problem(NodeStatus node) {
         if (!node.ready()) {
             return "is not ready";
@@ -130,7 +130,7 @@ final class Observation {
                 .toList();
     }
 
-    /** Empty if the request fails. */
+    /** Waits for the response; empty if the request fails. */
     private static <T> Optional<T> tryGet(CompletableFuture<T> future) {
         try {
             return Optional.of(Await.get(future));

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  * faults are healed after each test, and everything that it created is deleted. If that is not possible, the test that
  * caused it fails, and the next one gets a new cluster.
  *
- * <p>If JUnit runs tests in parallel, it runs those with this annotation one after the other, beside others.
+ * <p>If JUnit runs tests in parallel, tests with this annotation run one at a time, but concurrently with other tests.
  *
  * <p>After the last test of the JVM the nodes are stopped and their files deleted, even if the JVM is killed.
  */

@@ -23,7 +23,7 @@ final class RaftlogClusterExtension implements BeforeEachCallback, AfterEachCall
     @Override
     public void beforeEach(ExtensionContext context) {
         int nodes = annotation(context).nodes();
-        // In the root's store, so that JUnit closes it after the last test.
+        // The clusters are kept in the root context's store, so that JUnit closes them after the last test.
         Clusters clusters = context.getRoot()
                 .getStore(NAMESPACE)
                 .getOrComputeIfAbsent(Clusters.class, c -> new Clusters(), Clusters.class);
@@ -32,7 +32,7 @@ final class RaftlogClusterExtension implements BeforeEachCallback, AfterEachCall
 
     @Override
     public void afterEach(ExtensionContext context) {
-        // Missing if the cluster could not be started.
+        // There is no lease if the cluster could not be started.
         Optional.ofNullable(context.getStore(NAMESPACE).remove(ClusterLease.class, ClusterLease.class))
                 .ifPresent(ClusterLease::end);
     }

@@ -49,7 +49,7 @@ final class SharedCluster implements AutoCloseable {
         observation.awaitHealth(READY_TIMEOUT);
     }
 
-    /** Whether it still has its original nodes, and all are members. */
+    /** Whether the cluster still consists of its original nodes, and all of them are active. */
     boolean isWhole() {
         return observation.activeNodes().equals(nodes.numbers());
     }

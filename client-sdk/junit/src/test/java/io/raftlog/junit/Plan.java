@@ -13,7 +13,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
-/** A test plan of its own, as Maven or an IDE would run it, inside a test. */
+/** Runs a nested JUnit test plan inside a test, as Maven or an IDE would run it. */
 final class Plan {
     private Plan() {}
 

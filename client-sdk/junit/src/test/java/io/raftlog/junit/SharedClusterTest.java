@@ -119,7 +119,7 @@ class SharedClusterTest {
                 .noneMatch(node -> ProcessHandle.of(node.pid()).isPresent());
     }
 
-    /** The cluster's folder, of DIR/node-1/logs/node.log. */
+    /** The cluster's directory DIR, given the path DIR/node-1/logs/node.log. */
     static Path rootOf(Path log) {
         return log.resolve("../../..").normalize();
     }
@@ -150,7 +150,7 @@ class SharedClusterTest {
             RUNNING.decrementAndGet();
         }
 
-        /** Writes and reads, under names that every test uses. */
+        /** Writes and reads records. Every test uses the same names for this. */
         static void work(RaftlogClient client) throws Exception {
             var text = Serdes.string();
             client.admin().createTopic(NewTopic.of("orders").withPartitions(2)).get();
@@ -224,7 +224,7 @@ class SharedClusterTest {
             awaitFollowersBehind(client, Set.of());
         }
 
-        /** To partition 0. */
+        /** Writes a record to partition 0. */
         private static void write(RaftlogClient client) throws Exception {
             try (var producer =
                     client.producer(Serdes.string(), Serdes.string()).build()) {

@@ -20,7 +20,7 @@ public final class DaemonThreads {
         return thread;
     }
 
-    /** For pools of one thread. */
+    /** A factory that gives all threads the same name, meant for pools of one thread. */
     public static ThreadFactory named(String name) {
         return task -> create(name, task);
     }

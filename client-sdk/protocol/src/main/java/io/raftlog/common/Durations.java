@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /** Validates the range of duration settings. */
 public final class Durations {
-    /** Larger values would overflow when nanoseconds are added. */
+    /** The longest duration allowed. Far larger values would overflow when deadlines are computed in nanoseconds. */
     private static final Duration MAX = Duration.ofDays(365);
 
     private Durations() {}

@@ -13,7 +13,8 @@ public final class FileTree {
     private FileTree() {}
 
     /**
-     * Does nothing if the path does not exist. Links are deleted, not followed. After a failure, some files may remain.
+     * Deletes a file or directory tree; does nothing if the path does not exist. Links are deleted, not followed. After
+     * a failure, some files may remain.
      */
     public static void delete(Path tree) throws IOException {
         if (!Files.exists(tree)) {

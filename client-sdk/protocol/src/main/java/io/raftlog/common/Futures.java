@@ -22,7 +22,7 @@ public final class Futures {
         return cause;
     }
 
-    /** The results of all futures, in their order. Completes when all of them have, and fails if any of them has. */
+    /** The results of all futures, in their order. Completes when all have completed, and fails if any has failed. */
     public static <T> CompletableFuture<List<T>> all(Collection<CompletableFuture<T>> futures) {
         return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
                 .thenApply(done -> futures.stream().map(CompletableFuture::join).toList());

@@ -14,7 +14,9 @@ import org.jspecify.annotations.Nullable;
  * @param port 1 to 65535; 0 only to bind to a free port
  */
 public record NodeAddress(String host, int port) {
-    /** No resolver accepts more. The limit also bounds the text that a peer can make this node store and log. */
+    /**
+     * No resolver accepts a longer name. The limit also bounds the text that a peer can make this node store and log.
+     */
     private static final int MAX_HOST_LENGTH = 255;
 
     private static final Pattern HOST_AND_PORT =
@@ -32,7 +34,7 @@ public record NodeAddress(String host, int port) {
     /**
      * Parses {@code host:port} or {@code [ipv6]:port}.
      *
-     * @throws IllegalArgumentException naming the text
+     * @throws IllegalArgumentException if the text is not a valid address; the message quotes the text
      */
     public static NodeAddress parse(String text) {
         Matcher matcher = HOST_AND_PORT.matcher(text);
@@ -50,7 +52,7 @@ public record NodeAddress(String host, int port) {
     /**
      * Returns this address if a connection to it is possible.
      *
-     * @throws IllegalArgumentException saying why not
+     * @throws IllegalArgumentException if no connection is possible; the message says why
      */
     public NodeAddress requireDialable() {
         if (port == 0) {
@@ -61,8 +63,9 @@ public record NodeAddress(String host, int port) {
     }
 
     /**
-     * Checks only the host. gRPC and Ratis use what a URI parser takes for the host: if that is empty they fail much
-     * later, and if it is only a part of the name they connect to another machine.
+     * Like {@link #requireDialable}, but checks only the host. gRPC and Ratis extract the host with a URI parser. If
+     * the parser finds no host, they fail much later; if it finds only a part of the name, they connect to another
+     * machine.
      */
     public void requireDialableHost() {
         if (host.length() > MAX_HOST_LENGTH) {

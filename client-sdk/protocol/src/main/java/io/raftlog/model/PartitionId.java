@@ -25,7 +25,7 @@ public record PartitionId(UUID topicId, int partition) {
         return new UUID(random.getMostSignificantBits(), random.getLeastSignificantBits() & ~PARTITION_BITS);
     }
 
-    /** The partition number plus one in the low 32 bits, so it never equals the topic's id. */
+    /** The topic id with the partition number plus one in its low 32 bits, so the result never equals the topic id. */
     public UUID asUuid() {
         return new UUID(topicId.getMostSignificantBits(), topicId.getLeastSignificantBits() | (partition + 1L));
     }

@@ -8,7 +8,7 @@ import java.util.Map;
  *
  * <p>Immutable.
  *
- * @param detours the address to dial, by the known address
+ * @param detours maps a node's known address to the address that is dialed instead
  */
 public record PeerRoutes(Map<NodeAddress, NodeAddress> detours) {
     /** Every address is dialed as it is. */
@@ -21,7 +21,7 @@ public record PeerRoutes(Map<NodeAddress, NodeAddress> detours) {
     /**
      * Parses {@code known=dialed,known=dialed}.
      *
-     * @throws IllegalArgumentException naming the part that is wrong
+     * @throws IllegalArgumentException if a part is invalid; the message names that part
      */
     public static PeerRoutes parse(String text) {
         Map<NodeAddress, NodeAddress> detours = new HashMap<>();

@@ -45,7 +45,10 @@ public final class ByteStrings {
         return shared != null && shared.remaining() == bytes.size() ? shared : ByteBuffer.wrap(bytes.toByteArray());
     }
 
-    /** Captures the array behind a byte string; of a string in several pieces, only the last one. */
+    /**
+     * Captures the array behind a byte string. If the string consists of several pieces, only the last piece is
+     * captured.
+     */
     private static final class SharedArray extends ByteOutput {
         private @Nullable ByteBuffer buffer;
 

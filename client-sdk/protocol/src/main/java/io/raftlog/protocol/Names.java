@@ -12,13 +12,15 @@ import java.util.regex.Pattern;
  */
 public final class Names {
     public static final int MAX_LENGTH = 249;
-    /** Every name matches this. "." and ".." match, but are not allowed. */
+    /** The regular expression that every name must match. "." and ".." match it, but are not allowed. */
     public static final String RULE = "[a-zA-Z0-9._-]{1," + MAX_LENGTH + "}";
 
     /** The longest string of Kafka's protocol, in bytes of UTF-8. */
     public static final int MAX_ID_BYTES = Short.MAX_VALUE;
 
-    /** Characters that move the cursor, begin a line or a command of a terminal, or reverse the text around them. */
+    /**
+     * Characters that move the cursor, start a new line or a terminal escape sequence, or reverse the text direction.
+     */
     private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}\\u202a-\\u202e\\u2066-\\u2069]");
 
     private static final Pattern SHELL_WORD = Pattern.compile("[\\w.:/@%+,-]+");

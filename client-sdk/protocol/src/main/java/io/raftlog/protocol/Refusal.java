@@ -8,7 +8,7 @@ import java.util.List;
  * <p>Immutable.
  *
  * @param hint a command or step that helps; empty if there is none
- * @param recordErrors if a batch is refused for some of its records, these; otherwise empty
+ * @param recordErrors the records that caused a batch to be refused; empty for any other refusal
  */
 public record Refusal(ErrorCode code, String message, String hint, List<RecordError> recordErrors) {
     public Refusal {

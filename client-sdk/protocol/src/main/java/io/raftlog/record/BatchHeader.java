@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
  * <p>Immutable.
  *
  * @param nextOffset the offset after the batch: where the next one begins
- * @param sizeInBytes of the whole batch, including this header
- * @param control whether it has a marker instead of a producer's records
+ * @param sizeInBytes the size of the whole batch, including this header
+ * @param control whether this is a control batch, which holds a transaction marker instead of a producer's records
  */
 public record BatchHeader(long baseOffset, long nextOffset, int sizeInBytes, long maxTimestamp, boolean control) {
     /**

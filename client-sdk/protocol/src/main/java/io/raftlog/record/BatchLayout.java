@@ -20,10 +20,10 @@ final class BatchLayout {
     static final int COUNT = 57;
     static final int RECORDS = 61;
 
-    /** Base offset and length, which the length field does not include. */
+    /** The size of the base offset and length fields, which the length field does not count. */
     static final int LOG_OVERHEAD = 12;
 
-    /** Key length and value length of a record's header. */
+    /** The smallest size of a record header: one byte each for its key length and value length. */
     static final int MIN_RECORD_HEADER_BYTES = 2;
 
     static final byte MAGIC_V2 = 2;

@@ -13,8 +13,8 @@ import java.util.function.LongFunction;
  * @param maxRecordBytes the largest record in a compressed batch, inclusive, without its length field
  * @param keyRequired whether every record needs a key
  * @param logAppendTime whether the leader replaces the timestamps of the records
- * @param timestampCheck why a record may not have a timestamp; empty if it may
- * @param compression of the stored batch; empty to keep that of the producer
+ * @param timestampCheck returns the refusal for a record timestamp that is not allowed; empty for a valid timestamp
+ * @param compression the compression of the stored batch; empty to keep the producer's compression
  */
 public record BatchRules(
         int maxBytes,

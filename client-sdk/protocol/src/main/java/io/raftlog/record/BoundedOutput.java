@@ -15,7 +15,7 @@ import java.util.Arrays;
 final class BoundedOutput extends OutputStream {
     private static final int MIN_CAPACITY = 512;
 
-    /** The limit would be exceeded; the bytes may be valid otherwise. */
+    /** Thrown when the size limit would be exceeded. The input may otherwise be valid. */
     static final class LimitExceededException extends CorruptBatchException {
         private static final long serialVersionUID = 1L;
 
@@ -64,7 +64,10 @@ final class BoundedOutput extends OutputStream {
         size += bytes;
     }
 
-    /** Removes the first bytes, so that the array serves as a window. They still count towards the limit. */
+    /**
+     * Removes the first {@code bytes}, so that the array serves as a sliding window. They still count towards the
+     * limit.
+     */
     void discard(int bytes) {
         System.arraycopy(array, bytes, array, 0, size - bytes);
         size -= bytes;

@@ -5,7 +5,8 @@ package io.raftlog.record;
  *
  * <p>Immutable.
  *
- * @param level in the codec's own range, as in Kafka's {@code compression.*.level} (KIP-390); snappy ignores it
+ * @param level the compression level in the codec's own range, as in Kafka's {@code compression.*.level} (KIP-390);
+ *     snappy ignores it
  */
 public record CodecAndLevel(CompressionCodec codec, int level) {
     /** The codec with Kafka's default level for it. */

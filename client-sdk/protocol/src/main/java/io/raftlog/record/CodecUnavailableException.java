@@ -9,7 +9,7 @@ package io.raftlog.record;
 public final class CodecUnavailableException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** What to do about it. */
+    /** Advice for the user on how to fix the problem. */
     public static final String HINT =
             "start that Java process with -Djava.io.tmpdir=DIR, a directory that is not mounted noexec"
                     + " (raftlog takes it from RAFTLOG_JAVA_OPTS), or compress with lz4 or gzip, which need no library";

@@ -73,7 +73,7 @@ abstract class Compression {
      */
     abstract OutputStream encoder(int level, int expectedBytes, BoundedOutput target) throws IOException;
 
-    /** @throws CorruptBatchException if {@code source[begin, end)} does not begin as this codec's output does */
+    /** @throws CorruptBatchException if {@code source[begin, end)} does not begin with a valid header of this codec */
     abstract Decoder decoder(byte[] source, int begin, int end);
 
     /** Appends {@code source[begin, end)}, compressed at the default level, to {@code target}. */
@@ -94,7 +94,7 @@ abstract class Compression {
         }
     }
 
-    /** For the bytes from 0 to the buffer's limit. */
+    /** A decoder for the bytes from 0 to the buffer's limit. */
     final Decoder decoder(ByteBuffer compressed) {
         if (compressed.hasArray()) {
             int begin = compressed.arrayOffset();
@@ -119,7 +119,7 @@ abstract class Compression {
         return target.toBuffer();
     }
 
-    /** For a codec whose library decompresses as a stream. */
+    /** Adapts a library's decompressing stream to a {@link Decoder}. */
     final Decoder decoderOf(InputStream in) {
         return new Decoder() {
             @Override

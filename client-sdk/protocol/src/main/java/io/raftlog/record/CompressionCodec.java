@@ -40,7 +40,7 @@ public enum CompressionCodec {
     /**
      * Parses a codec's name, ignoring case.
      *
-     * @throws IllegalArgumentException naming the choices
+     * @throws IllegalArgumentException if there is no such codec; the message lists the valid names
      */
     public static CompressionCodec parse(String text) {
         return Arrays.stream(BY_ID)

@@ -2,21 +2,21 @@ package io.raftlog.record;
 
 import java.nio.ByteBuffer;
 
-/** A batch without records, which covers the offsets of records that were removed or are not for readers. */
+/** A batch without records. It covers the offsets of records that were removed or must be hidden from consumers. */
 public final class EmptyBatch {
     private EmptyBatch() {}
 
     /**
      * A batch without records that covers a range of offsets.
      *
-     * @param nextOffset exclusive; at most 2³¹ − 1 above the first
-     * @param leaderEpoch that of the last batch that it replaces
+     * @param nextOffset the end of the range, exclusive; at most 2³¹ − 1 above {@code baseOffset}
+     * @param leaderEpoch the leader epoch of the last batch that is replaced
      */
     public static ByteBuffer spanning(long baseOffset, long nextOffset, int leaderEpoch) {
         return spanning(baseOffset, nextOffset, leaderEpoch, RecordBatch.NO_TIMESTAMP);
     }
 
-    /** As above, with the largest timestamp of what it replaces. */
+    /** Like {@link #spanning(long, long, int)}, with the largest timestamp of the batches that are replaced. */
     public static ByteBuffer spanning(long baseOffset, long nextOffset, int leaderEpoch, long maxTimestamp) {
         if (baseOffset < 0 || nextOffset <= baseOffset || nextOffset - baseOffset - 1 > Integer.MAX_VALUE) {
             throw new IllegalArgumentException("no batch spans offsets " + baseOffset + " to " + nextOffset);

@@ -29,7 +29,7 @@ final class Lz4Compression extends Compression {
     private static final int BLOCK_BYTES = 64 << 10;
     private static final int STORED_AS_IS = 0x8000_0000;
     private static final int END_MARK = 0;
-    /** One byte of a block stands for 255 at most. */
+    /** A bound for the compression ratio: one byte of a block expands to at most 255 bytes. */
     private static final int MAX_RATIO = 256;
 
     private final XXHash32 hash = XXHashFactory.fastestInstance().hash32();
@@ -40,7 +40,7 @@ final class Lz4Compression extends Compression {
 
     @Override
     OutputStream encoder(int level, int expectedBytes, BoundedOutput target) {
-        // As in Kafka, the default level stands for the fast compressor.
+        // As in Kafka, the default level selects the fast compressor.
         LZ4Compressor compressor =
                 level == CodecAndLevel.of(CompressionCodec.LZ4).level()
                         ? LZ4Factory.fastestInstance().fastCompressor()

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One record of a batch. Key, value and headers are read-only views of the batch's bytes, created at each call. They
- * keep the whole batch in memory, so copy what is kept for long.
+ * keep the whole batch in memory, so copy any bytes that are needed for a long time.
  *
  * <p>Immutable.
  */
@@ -25,7 +25,9 @@ public final class Record {
     private final int headersPosition;
     private final int headerCount;
 
-    /** @param readOnlyBytes the bytes that the cursor reads; the record keeps the cursor's current position */
+    /**
+     * @param readOnlyBytes the bytes that the cursor reads; the new record is the one at the cursor's current position
+     */
     Record(ByteBuffer readOnlyBytes, RecordCursor at, long offset, long timestamp) {
         this.bytes = readOnlyBytes;
         this.offset = offset;
@@ -51,12 +53,12 @@ public final class Record {
         return slice(keyPosition, keyLength);
     }
 
-    /** Null for a tombstone. */
+    /** The value; null for a tombstone. */
     public @Nullable ByteBuffer value() {
         return slice(valuePosition, valueLength);
     }
 
-    /** In the order in which they were added; decoded at each call. */
+    /** The headers, in the order in which they were added. They are decoded at each call. */
     public List<RecordHeader> headers() {
         if (headerCount == 0) {
             return List.of();

@@ -35,10 +35,10 @@ public final class RecordBatch {
     public static final int NO_SEQUENCE = -1;
     public static final int NO_LEADER_EPOCH = -1;
 
-    /** The length of what {@link #stampedPrefix} replaces. */
+    /** The number of leading bytes that {@link #stampedPrefix} replaces. */
     public static final int PREFIX_BYTES = BatchLayout.MAGIC;
 
-    // Not the read-only view: the JDK computes a CRC-32C much faster on an accessible array.
+    // This buffer is not a read-only view, because the JDK computes a CRC-32C much faster on an accessible array.
     private final ByteBuffer bytes;
 
     private RecordBatch(ByteBuffer bytes) {
@@ -94,7 +94,7 @@ public final class RecordBatch {
         return bytes.getInt(BatchLayout.CRC);
     }
 
-    /** Computes the CRC of the whole batch. */
+    /** Whether the stored CRC matches the content. Each call computes the CRC of the whole batch. */
     public boolean crcMatches() {
         return crc() == BatchLayout.crcOf(bytes, sizeInBytes());
     }
@@ -126,7 +126,7 @@ public final class RecordBatch {
         return (attributes() & BatchLayout.CONTROL_BIT) != 0;
     }
 
-    /** Until when the tombstones of a compacted batch are kept at least; empty if it never had any. */
+    /** The delete horizon: compaction keeps the batch's tombstones at least until this time. Empty if none is set. */
     public OptionalLong deleteHorizonMs() {
         return (attributes() & BatchLayout.DELETE_HORIZON_BIT) != 0
                 ? OptionalLong.of(baseTimestamp())
@@ -208,8 +208,8 @@ public final class RecordBatch {
     }
 
     /**
-     * A copy of this batch for another log, as if this producer had written it in no transaction. Its records stay the
-     * same.
+     * A copy of this batch for another log, with this producer id, epoch and sequence, and without the transactional
+     * flag. The records are unchanged.
      */
     public ByteBuffer writtenBy(long producerId, short producerEpoch, int baseSequence) {
         ByteBuffer copy =

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecordBatchBuilder {
     /**
-     * The length of the first array, unless a full batch is shorter. Each further one is twice as long, up to a full
-     * batch.
+     * The size of the builder's first array, unless a full batch is smaller. The array doubles in size as needed, up to
+     * the size of a full batch.
      */
     public static final int FIRST_CAPACITY = 4 << 10;
 
@@ -60,7 +60,8 @@ public final class RecordBatchBuilder {
 
     /** An upper bound for the size of a batch with only this record, before compression. */
     public static long upperBound(@Nullable ByteBuffer key, @Nullable ByteBuffer value, List<RecordHeader> headers) {
-        // Length, attributes, timestamp and offset delta, key and value length, header count.
+        // The terms are the largest sizes of: length, attributes, timestamp delta, offset delta, key length, value
+        // length and header count.
         long maxSize = HEADER_BYTES + 5 + 1 + 10 + 5 + 5 + 5 + 5;
         maxSize += (key == null ? 0 : key.remaining()) + (long) (value == null ? 0 : value.remaining());
         for (RecordHeader header : headers) {
@@ -129,8 +130,9 @@ public final class RecordBatchBuilder {
     }
 
     /**
-     * Completes the batch with base offset 0, leader epoch −1, and the producer's identity: −1 in all three fields for
-     * none. If compression does not make the records smaller, they are stored uncompressed.
+     * Completes the batch with base offset 0, leader epoch −1, and the given producer id, epoch and sequence. All three
+     * are −1 for a batch without a producer. If compression does not make the records smaller, they are stored
+     * uncompressed.
      *
      * <p>May be called again with another identity, without compressing again. The bytes of earlier calls do not
      * change, because they may still be in flight. The caller must not modify them.
@@ -139,7 +141,9 @@ public final class RecordBatchBuilder {
         return build(producerId, producerEpoch, baseSequence, false);
     }
 
-    /** As above; {@code transactional} batches belong to the open transaction of their producer. */
+    /**
+     * Like {@link #build(long, short, int)}. A {@code transactional} batch belongs to its producer's open transaction.
+     */
     public ByteBuffer build(long producerId, short producerEpoch, int baseSequence, boolean transactional) {
         if (count == 0) {
             throw new IllegalStateException("a batch without records");

@@ -105,8 +105,8 @@ public final class RecordBatchFilter {
         if (getsHorizon
                 && (rewritten.sizeInBytes() > RecordBatch.MAX_BYTES
                         || encodedBytes > RecordBatch.MAX_UNCOMPRESSED_BYTES)) {
-            // A horizon lengthens the timestamp deltas. No backup or reader accepts an oversized batch, so its
-            // tombstones are kept without a horizon.
+            // Setting a horizon lengthened the timestamp deltas and made the batch too large for backups and readers.
+            // So the batch is filtered again, and keeps its tombstones without a horizon.
             tombstonesKept = false;
             return result(newHorizonMs);
         }
@@ -127,7 +127,7 @@ public final class RecordBatchFilter {
         if (codec != CompressionCodec.NONE) {
             BoundedOutput out = afterHeader(size);
             Compression.of(codec).compress(bytes, BatchLayout.RECORDS, size, out);
-            // Every reader has gzip, but not zstd.
+            // If the batch is too large, gzip is tried before zstd, because not every reader supports zstd.
             for (CompressionCodec stronger : EnumSet.of(codec == ZSTD ? ZSTD : GZIP, ZSTD)) {
                 if (Math.min(out.size(), size) > RecordBatch.MAX_BYTES) {
                     codec = stronger;
@@ -156,7 +156,10 @@ public final class RecordBatchFilter {
         return out;
     }
 
-    /** A new base timestamp can make each record's timestamp delta, and so its length, take more bytes. */
+    /**
+     * An upper bound for the rewritten records. A new base timestamp can lengthen each record's timestamp delta and
+     * length field.
+     */
     private int maxEncodedBytes(int count) {
         return Math.addExact(records.limit(), Math.multiplyExact(count, 2 * Varints.sizeOf(Long.MAX_VALUE)));
     }

@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks every record of a batch before a leader appends it, and repairs what Kafka repairs: the largest timestamp in
- * the header, offset deltas, and the codec. Which check comes first, and its error, are Kafka's too.
+ * the header, offset deltas, and the codec. The order of the checks and their errors are the same as in Kafka.
  * See {@code docs/design/write-path.md}.
  *
  * <p>Accepts any bytes, never changes them, and never throws. Thread-safe.
  */
 public final class RecordBatchValidator {
-    /** The maximum number of records that a refusal names. librdkafka puts as many into a batch by default. */
+    /** The most records that a refusal names. This equals librdkafka's default limit of records per batch. */
     public static final int MAX_RECORD_ERRORS = 10_000;
 
     /** The smallest length field of a message of any magic. */
@@ -46,7 +46,7 @@ public final class RecordBatchValidator {
     private @Nullable Refusal invalidTimestamp;
     private long maxTimestamp = RecordBatch.NO_TIMESTAMP;
     private int uncompressedBytes;
-    /** The first record whose offset is not above that of the one before, or is outside the batch. */
+    /** The first record whose offset is not above the previous record's offset, or lies outside the batch's range. */
     private @Nullable RecordError misnumbered;
 
     private RecordBatchValidator(RecordBatch batch, BatchRules rules) {
@@ -190,7 +190,7 @@ public final class RecordBatchValidator {
     }
 
     private @Nullable Refusal producer() {
-        // Without a producer id, epoch and sequence are ignored; kafkajs sends zeros.
+        // If the batch has no producer id, its epoch and sequence are ignored; kafkajs sends zeros for them.
         return batch.producerId() < 0 || (batch.producerEpoch() >= 0 && batch.baseSequence() >= 0)
                 ? null
                 : invalid("producer id " + batch.producerId() + ", epoch " + batch.producerEpoch() + ", sequence "
@@ -202,8 +202,8 @@ public final class RecordBatchValidator {
         int lastOffsetDelta = batch.lastOffsetDelta();
         long baseTimestamp = batch.baseTimestamp();
         int maxRecordBytes = batch.compression() == CompressionCodec.NONE ? Integer.MAX_VALUE : rules.maxRecordBytes();
-        // As in Kafka, a producer's LogAppendTime flag is cleared. It is an error if the batch has no timestamp, or if
-        // the topic uses LogAppendTime.
+        // As in Kafka, a LogAppendTime flag set by the producer is normally just cleared. The flag is an error if the
+        // batch has no timestamp, or if the topic uses LogAppendTime.
         boolean claimsAppendTime = !copy
                 && batch.hasLogAppendTime()
                 && (rules.logAppendTime() || batch.maxTimestamp() == RecordBatch.NO_TIMESTAMP);
@@ -279,7 +279,8 @@ public final class RecordBatchValidator {
                     errors));
         }
         CodecAndLevel target = rules.compression().orElse(CodecAndLevel.of(batch.compression()));
-        // All other bits are cleared. A producer's delete horizon would let compaction remove tombstones too early.
+        // Only the transactional bit is kept. A delete horizon set by a producer would let compaction remove tombstones
+        // too early.
         int attributes = (batch.attributes() & BatchLayout.TRANSACTIONAL_BIT)
                 | target.codec().id();
         if (target.codec() != batch.compression()) {
@@ -297,7 +298,7 @@ public final class RecordBatchValidator {
         return "record " + error.index() + " of " + batch.count() + ": " + error.message();
     }
 
-    /** The batch itself if its header is right, otherwise a copy. */
+    /** The batch itself if its header already has these values, otherwise a copy with a corrected header. */
     private Result withHeader(int attributes, long largestTimestamp) {
         if (attributes == batch.attributes()
                 && largestTimestamp == batch.maxTimestamp()

@@ -137,7 +137,7 @@ final class RecordCursor {
         return keyPosition;
     }
 
-    /** −1 for null, also for the value. */
+    /** The length of the key; −1 for a null key. {@link #valueLength} follows the same rule. */
     int keyLength() {
         return keyLength;
     }

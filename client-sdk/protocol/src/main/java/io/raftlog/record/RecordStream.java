@@ -20,7 +20,7 @@ final class RecordStream implements AutoCloseable {
     private ByteBuffer bytes;
     private FieldReader reader;
     private boolean more;
-    /** The bytes that have left the window. */
+    /** The number of bytes that were already discarded from the window. */
     private int discarded;
 
     private int recordBytes;
@@ -96,7 +96,10 @@ final class RecordStream implements AutoCloseable {
         return hasKey;
     }
 
-    /** Writes the key, value and headers of the record to {@code out}, unchecked, by way of {@code scratch}. */
+    /**
+     * Copies the record's key, value and headers to {@code out} without checking them. {@code scratch} is the copy
+     * buffer.
+     */
     void copyRest(OutputStream out, byte[] scratch) throws IOException {
         while (rest() > 0) {
             int length = available((int) Math.min(rest(), scratch.length));
@@ -116,7 +119,7 @@ final class RecordStream implements AutoCloseable {
         return discarded + reader.position();
     }
 
-    /** Returns false if the field is null. */
+    /** Skips a length-prefixed field. Returns false if the field is null. */
     private boolean skipField() {
         int length = varint();
         if (length < -1 || length > Math.max(rest(), 0)) {
@@ -144,7 +147,7 @@ final class RecordStream implements AutoCloseable {
         return reader.varint();
     }
 
-    /** Decompresses until the window has so many unread bytes, or all that are left. */
+    /** Decompresses until the window has {@code wanted} unread bytes, or the input ends. */
     private void fill(int wanted) {
         while (reader.remaining() < wanted && more && decoder != null) {
             discarded += reader.position();

@@ -6,7 +6,7 @@ import java.time.Duration;
 public final class Sequences {
     /**
      * How many of a producer's latest batches a partition remembers for deduplication, and so how many may be in
-     * flight. Kafka remembers five; with more in flight, more of them share a Raft entry.
+     * flight. Kafka remembers five. The limit is higher here so that more batches can share a Raft entry.
      */
     public static final int REMEMBERED_BATCHES = 16;
 

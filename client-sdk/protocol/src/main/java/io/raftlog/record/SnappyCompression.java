@@ -15,7 +15,7 @@ final class SnappyCompression extends Compression {
     private static final int VERSION = 1;
     private static final int FRAME_HEADER_BYTES = MAGIC.length + 8;
     private static final int BLOCK_BYTES = 32 << 10;
-    /** The densest element of a block has 3 bytes and stands for 64. */
+    /** A bound for the compression ratio: at best, a 3-byte element of a block expands to 64 bytes. */
     private static final int MAX_RATIO = 22;
 
     SnappyCompression() {
@@ -54,7 +54,7 @@ final class SnappyCompression extends Compression {
         }
         ByteBuffer blocks = ByteBuffer.wrap(source, begin + FRAME_HEADER_BYTES, end - begin - FRAME_HEADER_BYTES);
         if (blocks.getInt(magicEnd) < VERSION) {
-            // The Java library, and so Kafka's consumer, would not read it.
+            // The Java snappy library, and so Kafka's consumer, could not read a frame of this version.
             throw new CorruptBatchException("snappy frame version " + blocks.getInt(magicEnd) + " is not defined");
         }
         return target -> {

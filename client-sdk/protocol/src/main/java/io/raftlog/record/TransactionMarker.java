@@ -8,13 +8,13 @@ import java.util.Optional;
  * The end of a producer's transaction in a partition: a control batch with one record, as Kafka writes it (KIP-98). Its
  * key is a version and a type, 2 bytes each. Its value is a version of 2 bytes and a coordinator epoch of 4.
  *
- * <p>Kafka's clients ignore the headers of this record. Ours has one, {@value #HEADER}, which says where the
- * transaction began. So a log alone is enough to rebuild its index of aborted transactions.
+ * <p>Kafka's clients ignore the headers of this record. raftlog adds one header, {@value #HEADER}, which says where the
+ * transaction began. So the index of aborted transactions can be rebuilt from the log alone.
  *
  * <p>Immutable.
  *
  * @param committed false if the transaction was aborted
- * @param firstOffset offset of the transaction's first record; that of the marker if it has none
+ * @param firstOffset the offset of the transaction's first record; the marker's own offset if there is no record
  * @param lastStableOffset last stable offset after this marker: first offset of the oldest transaction that is still
  *     open, or the offset after the marker
  */
@@ -24,7 +24,10 @@ public record TransactionMarker(boolean committed, long firstOffset, long lastSt
     private static final short VERSION = 0;
     private static final short ABORT = 0;
     private static final short COMMIT = 1;
-    /** Kafka fences old coordinators with it. Here the metadata group decides, and it cannot have two leaders. */
+    /**
+     * Kafka uses this epoch to fence old coordinators. It is constant here, because the metadata group decides
+     * transactions and cannot have two leaders.
+     */
     private static final int COORDINATOR_EPOCH = 0;
 
     private static final int MAX_BYTES = 1 << 10;

@@ -10,15 +10,15 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * Zstandard frames. The sender chooses the decoder's window, up to the library's limit of 128 MiB. It is native memory,
- * of which only as much is touched as was decompressed.
+ * Zstandard frames. The sender chooses the decoder's window size, up to the library's limit of 128 MiB. The window is
+ * native memory, and only the part that holds decompressed data is touched.
  */
 final class ZstdCompression extends Compression {
     private static final int DEFAULT_LEVEL =
             CodecAndLevel.of(CompressionCodec.ZSTD).level();
     private static final int MIN_TABLE_LOG = 10;
     private static final int MAX_TABLE_LOG = 21;
-    /** The levels above it mainly add a larger window, with tables of hundreds of MiB. */
+    /** The highest level that is used. Higher levels mainly add a larger window, with tables of hundreds of MiB. */
     private static final int BEST_LEVEL = 19;
 
     private static final int WHOLE_BATCH_WINDOW_LOG = Integer.numberOfTrailingZeros(RecordBatch.MAX_UNCOMPRESSED_BYTES);
@@ -27,7 +27,7 @@ final class ZstdCompression extends Compression {
         super(CompressionCodec.ZSTD);
     }
 
-    /** In one step, which is faster than a stream for the small batches of producers. */
+    /** Compresses in a single call, which is faster than a stream for the small batches of producers. */
     @Override
     void compress(byte[] source, int begin, int end, BoundedOutput target) {
         int maxSize = (int) Zstd.compressBound(end - begin);
@@ -53,7 +53,7 @@ final class ZstdCompression extends Compression {
     OutputStream encoder(int level, int expectedBytes, BoundedOutput target) throws IOException {
         var zstd = new ZstdOutputStreamNoFinalizer(target, RecyclingBufferPool.INSTANCE, level);
         if (level > DEFAULT_LEVEL) {
-            // A stream sizes its tables for endless input: more than 600 MiB at level 22.
+            // By default a stream sizes its tables for unbounded input, which takes more than 600 MiB at level 22.
             int sizeLog = Integer.SIZE - Integer.numberOfLeadingZeros(expectedBytes);
             int log = Math.max(MIN_TABLE_LOG, Math.min(sizeLog, MAX_TABLE_LOG));
             zstd.setWindowLog(log).setHashLog(log).setChainLog(log);

@@ -1,7 +1,7 @@
 /**
  * Kafka's record batch, magic 2: layout, encoding, decoding, validation.
  *
- * <p>A batch is what a producer sends, the log stores and a consumer reads, unchanged but for the 16 bytes in front:
+ * <p>A producer sends a batch, the log stores it and a consumer reads it, unchanged except for its first 16 bytes:
  *
  * <pre>
  *  byte  0        8       12       16 17   21  23       27          35         43         51   53       57     61

@@ -11,7 +11,7 @@ import net.jqwik.api.Combinators;
 public final class Garbled {
     private Garbled() {}
 
-    /** One to four damages to a valid example. */
+    /** Valid examples with one to four corruptions each. */
     public static Arbitrary<byte[]> of(Arbitrary<byte[]> valid) {
         return Combinators.combine(valid, damages()).as((bytes, damages) -> damages.apply(bytes));
     }
@@ -44,8 +44,8 @@ public final class Garbled {
     }
 
     /**
-     * @param where taken modulo the length
-     * @param number what is flipped, forged or added
+     * @param where the position of the corruption, taken modulo the length
+     * @param number selects the bit to flip, or is the integer that is written or appended
      */
     private record Damage(Kind kind, int where, int number) {
         byte[] to(byte[] bytes) {

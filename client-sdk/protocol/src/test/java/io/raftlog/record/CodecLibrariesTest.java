@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Timeout;
 /** Codecs in a process that cannot load native libraries, as where {@code /tmp} is mounted noexec. */
 @Timeout(60)
 class CodecLibrariesTest {
-    /** Runs in that process. Each codec twice: a class that failed to load fails in another way from then on. */
+    /**
+     * The program for that process. It tries each codec twice, because a class that failed to load throws another error
+     * on later attempts.
+     */
     static final class Probe {
         public static void main(String[] arguments) {
             for (CompressionCodec codec : CompressionCodec.values()) {

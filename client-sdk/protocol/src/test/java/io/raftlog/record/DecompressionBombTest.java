@@ -118,7 +118,7 @@ class DecompressionBombTest {
 
     @Test
     void aZstdFrameThatClaimsExabytesIsRefused() {
-        // Magic; descriptor: single segment, 8 bytes of content size.
+        // The frame has the magic number, then a descriptor for a single segment with an 8-byte content size.
         byte[] frame = ByteBuffer.allocate(16)
                 .order(ByteOrder.LITTLE_ENDIAN)
                 .putInt(0xFD2FB528)

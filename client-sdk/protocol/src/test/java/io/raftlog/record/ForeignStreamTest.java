@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.xerial.snappy.Snappy;
 
-/** Streams in every shape that a codec's other writers give them, and damaged ones. */
+/** Tests compressed streams in all variants that other libraries write, and damaged streams. */
 class ForeignStreamTest {
     private static final int BOUND = 1 << 20;
 
@@ -54,7 +54,7 @@ class ForeignStreamTest {
             names = {"BLOCK_CHECKSUM", "CONTENT_CHECKSUM"})
     void aWrongLz4ChecksumIsCorrupt(Bits checksum) {
         byte[] frame = lz4(BLOCKSIZE.SIZE_1MB, -1, Bits.BLOCK_INDEPENDENCE, checksum);
-        // The block checksum stands before the end mark, the content checksum behind it.
+        // The block checksum comes before the end mark, and the content checksum after it.
         int at = frame.length - (checksum == Bits.BLOCK_CHECKSUM ? 5 : 1);
         frame[at] ^= 1;
 
@@ -168,7 +168,9 @@ class ForeignStreamTest {
         return bytes;
     }
 
-    /** Two thirds compressible, one third noise, longer than the blocks of LZ4 and snappy. */
+    /**
+     * Records that are two thirds compressible and one third noise, and together longer than an LZ4 or snappy block.
+     */
     private static byte[] plainRecords() {
         List<SampleRecord> records = new ArrayList<>();
         Random random = new Random(3);

@@ -4,7 +4,7 @@ import io.raftlog.protocol.Refusal;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** Builds invalid batches with a correct length and CRC, so that the checks after those are exercised. */
+/** Builds invalid batches with a correct length and CRC, so that they reach the later checks. */
 final class Forgery {
     /** A copy that may be written to. */
     static ByteBuffer copy(ByteBuffer batch) {
@@ -31,7 +31,7 @@ final class Forgery {
         return sealed(batch);
     }
 
-    /** Why a topic with no other rule than this limit refuses the batch. */
+    /** The refusal of the batch in a topic whose only rule is this size limit; empty if it is accepted. */
     static Optional<Refusal> refusal(ByteBuffer batch, int maxBytes) {
         return RecordBatchValidator.validate(batch, BatchRules.upTo(maxBytes)).refusal();
     }

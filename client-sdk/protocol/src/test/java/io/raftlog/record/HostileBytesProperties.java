@@ -14,7 +14,10 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.domains.Domain;
 import net.jqwik.api.domains.DomainContext;
 
-/** Whatever bytes arrive, they end in a refusal or in {@link CorruptBatchException}: nothing else, and no large array. */
+/**
+ * Arbitrary bytes cause at most a refusal or a {@link CorruptBatchException}: no other exception, and no large
+ * allocation.
+ */
 @Domain(SampleDomain.class)
 @Domain(DomainContext.Global.class)
 class HostileBytesProperties {
@@ -24,7 +27,7 @@ class HostileBytesProperties {
     void everyFlippedBitInsideTheCrcIsRefused(@ForAll SampleBatch sample) {
         ByteBuffer batch = Forgery.copy(sample.encode());
         int firstBit = BatchLayout.MAGIC * 8;
-        // All bits of the header, then a stride: batches may be long.
+        // Flips every bit of the header, then only every 37th bit, because batches may be long.
         for (int bit = firstBit; bit < batch.limit() * 8; bit += bit < RecordBatch.HEADER_BYTES * 8 ? 1 : 37) {
             flip(batch, bit);
 
@@ -109,7 +112,7 @@ class HostileBytesProperties {
         assertThatThrownBy(reader::int8).isInstanceOf(CorruptBatchException.class);
     }
 
-    /** Reads and checks the batch every way there is; the two ways agree on whether it is one. */
+    /** Validates and reads the batch, and asserts that the validator refuses every batch that cannot be read. */
     private static void survives(ByteBuffer batch) {
         Result result = RecordBatchValidator.validate(batch, BatchRules.upTo(RecordBatch.MAX_BYTES));
         boolean refused = result.refusal().isPresent();

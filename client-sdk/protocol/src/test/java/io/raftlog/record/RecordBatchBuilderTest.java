@@ -184,7 +184,7 @@ class RecordBatchBuilderTest {
         Random random = new Random(7);
         List<SampleRecord> records = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
-            // Noise in a row, so that some LZ4 blocks would come out larger than they went in.
+            // The first values are all noise, so that compression would enlarge some LZ4 blocks.
             byte[] value = new byte[50_000];
             if (i < 10) {
                 random.nextBytes(value);

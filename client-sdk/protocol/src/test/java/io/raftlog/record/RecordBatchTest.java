@@ -50,7 +50,7 @@ class RecordBatchTest {
 
     @Test
     void aBatchThatFitsInNoCodecIsNeitherWrittenNorKeptWithItsObsoleteRecords() {
-        // Only an encoder that is better than ours makes such a batch. One that is too large already stands in for it.
+        // A real case needs a better compressor than ours. A batch that is already too large simulates it.
         RecordBatch batch = RecordBatch.of(smallRecordAnd(new byte[RecordBatch.MAX_BYTES]));
 
         assertThatThrownBy(() -> withoutFirstRecord(batch))
@@ -73,7 +73,7 @@ class RecordBatchTest {
         return plain.build().buffer();
     }
 
-    /** A small record and a large one, compressed with a window that zstd's default level does not have. */
+    /** A batch of a small and a large record, compressed with a larger window than zstd's default level uses. */
     private static RecordBatch withDistantRepetitions(int distance, int times) throws IOException {
         byte[] noise = new byte[distance];
         new Random(1).nextBytes(noise);

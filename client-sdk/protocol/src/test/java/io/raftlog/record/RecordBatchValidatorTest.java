@@ -99,7 +99,7 @@ class RecordBatchValidatorTest {
                 "count " + count);
     }
 
-    /** Sarama before 1.45.1 writes -1. */
+    /** Sarama before 1.45.1 writes -1 as the largest timestamp. */
     @ParameterizedTest
     @EnumSource(CompressionCodec.class)
     void theLargestTimestampIsTakenFromTheRecords(CompressionCodec codec) {
@@ -149,7 +149,7 @@ class RecordBatchValidatorTest {
                 "producer id " + id);
     }
 
-    /** As kafkajs sends it. */
+    /** kafkajs sends zeros for epoch and sequence when it has no producer id. */
     @Test
     void withoutAProducerIdItsEpochAndSequenceMeanNothing() {
         assertThat(changed(b -> b.putLong(BatchLayout.PRODUCER_ID, -1)
@@ -176,7 +176,8 @@ class RecordBatchValidatorTest {
 
     @ParameterizedTest
     @CsvSource({
-        // length, attributes, timestamp delta, offset delta, key length, value length, headers: zig-zag, so 12 is 6
+        // The bytes are: length, attributes, timestamp delta, offset delta, key length, value length, header count.
+        // Varints are zig-zag encoded, so 12 means 6.
         "'14, 0, 0, 0, 1, 1, 0',        its length is 7",
         "'1, 0, 0, 0, 1, 1, 0',         length -1 is negative",
         "'-128, -128, -128, -128, 16, 0, 0', more than 32 bits",

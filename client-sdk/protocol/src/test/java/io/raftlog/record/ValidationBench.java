@@ -36,7 +36,7 @@ final class ValidationBench {
         }
     }
 
-    /** The best round, so that compilation does not count. */
+    /** The cost in the fastest round, so that JIT compilation does not count. */
     private static double cost(CompressionCodec sent, CompressionCodec stored, int bytes) {
         ByteBuffer batch = batch(sent, bytes);
         int plainBytes = batch(CompressionCodec.NONE, bytes).remaining();
@@ -61,7 +61,7 @@ final class ValidationBench {
         return (double) best / batches / plainBytes;
     }
 
-    /** Events in JSON of about 130 bytes. */
+    /** A batch of JSON events of about 130 bytes each. */
     private static ByteBuffer batch(CompressionCodec codec, int bytes) {
         Random random = new Random(1);
         List<SampleRecord> records = new ArrayList<>();

@@ -7,10 +7,10 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Runs only with {@code mvn -P long verify}, which CI does not run. For tests that take minutes, use random seeds, or need
- * large programs. Takes precedence over {@link Slow}.
+ * Marks a test that runs only with {@code mvn -P long verify}, which CI does not run. For tests that take minutes, use
+ * random seeds, or need large programs. Takes precedence over {@link Slow}.
  *
- * <p>For a class or a method, of JUnit and of jqwik.
+ * <p>Applies to classes and methods, in both JUnit and jqwik.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
@@ -21,6 +21,6 @@ public @interface LongRunning {
     /** The tag that the profile selects and the other tiers exclude. */
     String TAG = "long";
 
-    /** Why CI does not run it. */
+    /** Why CI does not run the test. */
     String value();
 }

@@ -7,9 +7,9 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Runs with {@code mvn -P full verify} alone. Every test without a mark runs with {@code mvn verify}, too.
+ * Marks a test that runs with {@code mvn -P full verify}, but not with a plain {@code mvn verify}.
  *
- * <p>For a class or a method, of JUnit and of jqwik.
+ * <p>Applies to classes and methods, in both JUnit and jqwik.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
@@ -17,9 +17,9 @@ import java.lang.annotation.Target;
 @org.junit.jupiter.api.Tag(Slow.TAG)
 @net.jqwik.api.Tag(Slow.TAG)
 public @interface Slow {
-    /** What Surefire leaves out, unless the profile is on. */
+    /** The tag that Surefire excludes unless the profile is active. */
     String TAG = "slow";
 
-    /** What takes the time. */
+    /** Why the test is slow. */
     String value();
 }

@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The entry for every client request of every protocol. It authorizes the caller, checks that the node is ready, runs
- * the handler and counts the result.
+ * The entry point for every client request of every protocol. It authorizes the caller, checks that the node is ready,
+ * runs the handler and counts the result.
  *
  * <p>Thread-safe.
  */
@@ -56,12 +56,15 @@ public final class Api {
         }
     }
 
-    /** Admits a part of a request that needs a ready node, such as creating a missing topic. Empty if it may run. */
+    /**
+     * Checks a side effect of a request, such as creating a missing topic. The caller needs the permission, and the
+     * node must be ready. Returns the refusal, or empty if the side effect may run.
+     */
     public Optional<Refusal> admit(Caller caller, Permission permission) {
         return admit(caller, List.of(permission), true);
     }
 
-    /** Authorizes first: the reason why a node is not ready is not for every caller to see. */
+    /** Authorizes first, so that an unauthorized caller does not learn why the node is not ready. */
     private Optional<Refusal> admit(Caller caller, List<Permission> permissions, boolean requiresReadyNode) {
         for (Permission permission : permissions) {
             Optional<Refusal> denied = authorizer.check(caller, permission);

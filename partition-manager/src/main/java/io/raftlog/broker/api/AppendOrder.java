@@ -29,7 +29,10 @@ public final class AppendOrder {
     /** Half of the default {@code retry.backoff.ms} of Kafka's clients. */
     private static final int QUIET_TICKS = 5;
 
-    /** Five seconds from the first error response, so that a producer without backoff is not fenced forever. */
+    /**
+     * A fence lasts at most five seconds from the first error response, so that a producer without backoff is not
+     * fenced forever.
+     */
     private static final int MAX_TICKS = 500;
 
     private static final class Fence {
@@ -66,7 +69,7 @@ public final class AppendOrder {
     /**
      * Runs {@code append} unless the partition is fenced, and fences it if a batch fails.
      *
-     * @return a future for each of the {@code batches}; the fence is in place before it fails
+     * @return a future for each of the {@code batches}; a future fails only after the fence is in place
      */
     <T> List<CompletableFuture<T>> append(
             PartitionId partition, int batches, Supplier<List<CompletableFuture<T>>> append) {
@@ -87,7 +90,7 @@ public final class AppendOrder {
     }
 
     private synchronized void addFence(PartitionId partition, Refusal refusal) {
-        // After a sequence error, the sequence numbers keep later batches out.
+        // A sequence error needs no fence, because the later batches fail the sequence check too.
         if (refusal.code().retriable() && refusal.code() != ErrorCode.OUT_OF_ORDER_SEQUENCE) {
             Fence fence = fences.computeIfAbsent(partition, none -> new Fence(refusalAfter(refusal)));
             fence.sent = false;

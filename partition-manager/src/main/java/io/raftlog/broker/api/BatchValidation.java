@@ -41,8 +41,9 @@ public final class BatchValidation {
 
     /**
      * @param executor decompresses and compresses; each of its threads holds one batch at a time
-     * @param maxGrowthBytes further batches wait while recompression has grown the in-flight ones by more than this. A
-     *     batch can grow to a thousand times the size that the connection's limits have counted.
+     * @param maxGrowthBytes the limit on the bytes that recompression adds to in-flight batches; above it, further
+     *     batches wait. The connection's limits count only the received size, and a batch can grow to a thousand times
+     *     that size.
      */
     public BatchValidation(Executor executor, long maxGrowthBytes) {
         this.executor = executor;

@@ -28,8 +28,8 @@ final class CatchUpEstimator {
     }
 
     /**
-     * Estimated time until the group has no lag, if records keep arriving at the recent rate. 0: it has none; -1:
-     * never, or not known yet.
+     * Estimated time until the group has no lag, if records keep arriving at the recent rate. Returns 0 if the group
+     * has no lag, and -1 if it will never catch up or there is no estimate yet.
      *
      * @param processed sum of the committed offsets of all partitions
      */

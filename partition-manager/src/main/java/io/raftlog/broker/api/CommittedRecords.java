@@ -15,9 +15,9 @@ final class CommittedRecords {
     private CommittedRecords() {}
 
     /**
-     * @param batches below the last stable offset
-     * @param aborted the aborted transactions with records among them
-     * @return the same buffer if all batches stay
+     * @param batches record batches below the last stable offset
+     * @param aborted the aborted transactions that have records in these batches
+     * @return the filtered batches; the same buffer if nothing is removed
      */
     static ByteBuffer of(ByteBuffer batches, List<AbortedTransaction> aborted) {
         ByteBuffer filtered = null;

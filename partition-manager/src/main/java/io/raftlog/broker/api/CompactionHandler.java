@@ -29,7 +29,7 @@ public final class CompactionHandler {
     private final Runnable wakeCompactor;
     private final InstantSource clock;
 
-    /** @param maintainers empty for a partition that has no open replica here */
+    /** @param maintainers finds a partition's log maintainer; empty if this node has no open replica of it */
     public CompactionHandler(
             MetadataAccess metadata,
             Function<PartitionId, Optional<LogMaintainer>> maintainers,

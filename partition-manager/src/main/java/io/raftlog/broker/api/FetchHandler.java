@@ -26,11 +26,12 @@ import java.util.random.RandomGenerator;
  * <p>Thread-safe.
  */
 public final class FetchHandler {
-    /** Proxies and firewalls may drop a connection that is idle for longer. */
+    /** The longest wait of a fetch. Proxies and firewalls may drop a connection that is idle for longer. */
     static final Duration MAX_WAIT = Duration.ofSeconds(30);
 
     /**
-     * The partition limit of a cluster. A client with stale metadata may fetch more partitions than this node holds.
+     * The most partitions in one fetch. This is the limit of a whole cluster, because a client with stale metadata may
+     * fetch more partitions than this node holds.
      */
     static final int MAX_TARGETS = 5_000;
 
@@ -84,7 +85,10 @@ public final class FetchHandler {
                 FetchHandler::prefetched);
     }
 
-    /** If so, the client does not expect partitions to be left out, and may always send them in the same order. */
+    /**
+     * Whether this node's size limit is lower than the request's limits. Such a client does not expect partitions to be
+     * left out, so it may always list them in the same order, which would starve the last ones.
+     */
     private boolean isLimitedByNode(FetchRequest request) {
         long requested = request.targets().stream()
                 .mapToLong(target -> Math.min(target.maxBytes(), FetchRound.MAX_PARTITION_BYTES))

@@ -16,9 +16,13 @@ import java.util.Optional;
  * @param <B> whole batches, of which the first contains the requested offset; empty if there are no records yet
  */
 public final class FetchReply<B> implements AutoCloseable {
-    /** @param failure why the partition cannot be read; then there are no batches
+    /**
+     * The result for one partition.
+     *
+     * @param failure why the partition cannot be read; then there are no batches
      * @param highWatermark 0 if this node has no replica of the partition
-     * @param aborted transactions whose records a reader of committed records skips; empty for others
+     * @param aborted the transactions whose records a {@code READ_COMMITTED} consumer must skip; empty for other
+     *     consumers
      */
     public record Fetched<B>(
             PartitionId partition,
@@ -48,7 +52,7 @@ public final class FetchReply<B> implements AutoCloseable {
         this.release = release;
     }
 
-    /** In the order of the request. */
+    /** The result for each partition, in the order of the request. */
     public List<Fetched<B>> partitions() {
         return partitions;
     }

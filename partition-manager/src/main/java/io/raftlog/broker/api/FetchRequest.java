@@ -11,7 +11,7 @@ import java.util.List;
  * <p>Immutable.
  *
  * @param maxWait how long to wait for {@code minBytes}
- * @param maxBytes of the response; exceeded if the first batch alone is larger
+ * @param maxBytes the size limit of the response; exceeded if the first batch alone is larger
  */
 public record FetchRequest(Duration maxWait, int minBytes, int maxBytes, List<Target> targets, Isolation isolation) {
     /** A request with {@code READ_UNCOMMITTED}. */

@@ -43,7 +43,7 @@ final class FetchRound {
     private final FetchRequest request;
     private final Order order;
     private final Routing routing;
-    /** By position in the request. */
+    /** The result for each partition, by its position in the request. */
     private final SortedMap<Integer, CompletableFuture<Fetched<StoredBatches>>> results = new TreeMap<>();
 
     private final List<Watermark> watermarks = new ArrayList<>();
@@ -98,7 +98,10 @@ final class FetchRound {
         }
     }
 
-    /** Each completes when records can be read that this round did not see. */
+    /**
+     * Returns a future for each partition that was read. It completes when the partition has readable records that this
+     * round did not see.
+     */
     List<CompletableFuture<Void>> watermarksMoved() {
         return watermarks.stream()
                 .map(watermark -> watermark.partition().readable(watermark.end(), request.isolation()))

@@ -59,7 +59,10 @@ import java.util.function.Supplier;
  * <p>Thread-safe.
  */
 public final class GroupHandler {
-    /** Queries of all groups share the coordinator's bounded queue with heartbeats and commits, and must not fill it. */
+    /**
+     * The most groups that a query of all groups reads at a time. Such a query shares the coordinator's bounded queue
+     * with heartbeats and commits, and must not fill it.
+     */
     public static final int MAX_GROUPS_IN_FLIGHT = 500;
 
     private static final int MAX_WAIT_MS = 30_000;
@@ -223,7 +226,10 @@ public final class GroupHandler {
                 .thenApply(deleted -> DeleteGroupResponse.getDefaultInstance());
     }
 
-    /** Includes every change that was acknowledged before. Any node serves this: the settings are in the metadata. */
+    /**
+     * Lists the settings of all groups, including every change acknowledged before this call. Any node serves this
+     * request, because the settings are in the metadata.
+     */
     public CompletableFuture<ListGroupConfigsResponse> listConfigs() {
         return metadata.freshImage().thenApply(image -> {
             var response = ListGroupConfigsResponse.newBuilder();
@@ -235,7 +241,7 @@ public final class GroupHandler {
         });
     }
 
-    /** Keeps the group's other settings. Any node serves this. */
+    /** Sets the given settings of a group and keeps its other settings. Any node serves this request. */
     public CompletableFuture<SetGroupConfigsResponse> setConfigs(SetGroupConfigsRequest request) {
         String groupId = request.getGroup().getGroupId();
         RequestException.throwIfPresent(Names.checkId("group id", groupId));
@@ -246,7 +252,8 @@ public final class GroupHandler {
     }
 
     /**
-     * Validates the settings that a change results in, and applies it. Other keys keep concurrent changes.
+     * Validates the settings that a change results in, and applies the change. A concurrent change to other keys is not
+     * overwritten.
      *
      * @param image the metadata against which the change is validated
      */

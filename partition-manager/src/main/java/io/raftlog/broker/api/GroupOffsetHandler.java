@@ -112,7 +112,10 @@ record GroupOffsetHandler(
         return response.build();
     }
 
-    /** Catches up first if a partition is unknown, because it may have just been created. */
+    /**
+     * Returns the metadata image. Fetches a fresh image if a partition is unknown, because the partition may have just
+     * been created.
+     */
     private CompletableFuture<MetadataImage> imageWith(List<PartitionId> partitions) {
         MetadataImage image = metadata.image();
         boolean allKnown = partitions.stream()
@@ -124,7 +127,9 @@ record GroupOffsetHandler(
                 : metadata.freshImage().exceptionally(failure -> metadata.image());
     }
 
-    /** @param restored whether the offset comes from a backup, which may hold anything that a Kafka client can commit */
+    /**
+     * @param restored whether the offset comes from a backup, which may hold anything that a Kafka client can commit
+     */
     private CompletableFuture<Offset> validate(OffsetToCommit requested, boolean restored, MetadataImage image) {
         PartitionId partition = Protos.partitionId(requested.getPartition());
         RegisteredTopic topic = image.topic(partition.topicId()).orElseThrow(() -> unknownTopic(partition));
@@ -170,7 +175,10 @@ record GroupOffsetHandler(
         });
     }
 
-    /** Fails with the error. If that fences a member, its message is extended by the new owners of the partitions. */
+    /**
+     * Fails with the error. If the error means that the member is fenced, its message also names the new owners of the
+     * partitions.
+     */
     private <T> CompletableFuture<T> nameNewOwners(
             String groupId, Optional<MemberEpoch> fenced, Set<PartitionId> partitions, RequestException error) {
         if (error.code() != ErrorCode.STALE_MEMBER_EPOCH && error.code() != ErrorCode.UNKNOWN_MEMBER) {
@@ -219,9 +227,9 @@ record GroupOffsetHandler(
     }
 
     /**
-     * The offsets at which a member starts to read. It may restore its state from the output for earlier records, so that
-     * output must be visible. Therefore this waits for the group's unfinished transactions. It ignores transactions that
-     * begin later, because a busy group always has some.
+     * The offsets at which a member starts to read. The member may restore its state from the output that was written
+     * for earlier records, so that output must be visible. This method therefore waits for the group's unfinished
+     * transactions. It ignores transactions that begin later, because a busy group always has an open transaction.
      */
     private CompletableFuture<GroupOffsets> startOffsets(
             String groupId, Optional<MemberEpoch> member, List<PartitionId> partitions) {
@@ -246,7 +254,10 @@ record GroupOffsetHandler(
                 "retry; see the transaction: raftlog transaction list");
     }
 
-    /** A former member cannot commit, so its transaction would stay open until it times out. */
+    /**
+     * Aborts the open transactions of former members. They cannot commit, so their transactions would stay open until
+     * they time out.
+     */
     private CompletableFuture<Void> abortOrphans(String groupId, List<Transaction> unfinished) {
         return coordinator
                 .describe(groupId)
@@ -262,7 +273,7 @@ record GroupOffsetHandler(
                                     .isEmpty())
                             .forEach(one -> transactions.fence(one.id()));
                 })
-                // Without the description nothing is aborted, and the member's next fetch tries again.
+                // If the group cannot be described, nothing is aborted, and the member's next fetch tries again.
                 .exceptionally(failure -> null);
     }
 

@@ -22,8 +22,8 @@ import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
 
 /**
- * Serves Kafka's clients with leaders and live nodes. Unlike raftlog's own client, they rely on metadata responses
- * alone, so some responses must wait for an election.
+ * Looks up partition leaders and live nodes for Kafka's clients. Unlike raftlog's own client, these clients rely on
+ * metadata responses alone, so some responses must wait for an election.
  *
  * <p>Thread-safe.
  */
@@ -85,7 +85,7 @@ public final class LeaderHandler {
                 .thenApply(inTime -> pending.keySet());
     }
 
-    /** 0 if there is no leader. */
+    /** The node id of the partition's leader; 0 if there is no leader. */
     public int leaderId(PartitionId id) {
         return find(id).map(LeaderAndEpoch::nodeId).orElse(0);
     }
@@ -109,7 +109,10 @@ public final class LeaderHandler {
                 timeout);
     }
 
-    /** Waiting does not help without a quorum, or if the preferred leader is down. */
+    /**
+     * Whether to stop waiting for a partition: its preferred leader leads, or another node leads and the preferred one
+     * cannot, or too few replicas are alive for a quorum.
+     */
     private boolean isSettled(RegisteredTopic topic, int partition) {
         List<Integer> replicas = topic.partitions().get(partition).replicas();
         int leader = leaderId(topic.partitionId(partition));

@@ -40,7 +40,10 @@ public final class ListOffsetsHandler {
         this.executor = executor;
     }
 
-    /** Offset and timestamp are -1 if no record is late enough. The timestamp is -1 unless the search is by time. */
+    /**
+     * Finds the offset at a position. If a search by time finds no record, offset and timestamp are -1. For other
+     * positions the timestamp is always -1.
+     */
     public CompletableFuture<TimedOffset> handle(PartitionId id, OffsetPosition position) {
         return asLeader(id, (partition, status) -> {
             if (position instanceof OffsetPosition.Earliest) {
@@ -98,8 +101,8 @@ public final class ListOffsetsHandler {
     }
 
     /**
-     * Reads linearizably: after a quorum has confirmed the leadership and every acknowledged entry is applied. Consumers
-     * move their position by the result, so a stale one would make them skip or repeat records.
+     * Reads linearizably: after a quorum has confirmed the leadership and every acknowledged entry is applied.
+     * Consumers move their position by the result, so a stale result would make them skip or repeat records.
      *
      * @param read gets the high watermark, and runs on {@code reader}
      */

@@ -32,7 +32,7 @@ import java.util.function.Function;
 
 /**
  * Moves replicas, drains and removes nodes, and raises the cluster level. A future completes once this node's copy of
- * the metadata shows the request, which is before any replica has moved.
+ * the metadata contains the change. It does not wait for replicas to move.
  *
  * <p>Thread-safe.
  */

@@ -8,12 +8,12 @@ import java.util.List;
  * <p>Immutable.
  *
  * @param highWatermark the end of the committed entries, exclusive
- * @param replicas the leader's own included
+ * @param replicas all replicas, including the leader's
  */
 public record MetadataQuorum(int leaderId, long term, long highWatermark, List<Replica> replicas) {
     /**
-     * @param voter false while it catches up to become one
-     * @param lag how many of the leader's entries it lacks
+     * @param voter false while the replica catches up to become a voter
+     * @param lag how many of the leader's entries the replica lacks
      * @param silentMs the time since its last response to the leader
      */
     public record Replica(int nodeId, boolean voter, long lag, long silentMs) {}

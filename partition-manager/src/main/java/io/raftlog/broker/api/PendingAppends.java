@@ -52,8 +52,10 @@ public final class PendingAppends {
             new ConcurrentHashMap<>();
 
     /**
-     * @param inFlight no batch waits once half of it is used, so that partitions with a leader keep their share
-     * @param timeout how long the first batches wait; those behind them wait no longer than that
+     * @param inFlight the budget for unacknowledged bytes; once half of it is used, no batch waits for a leader, so
+     *     that partitions with a leader keep their share
+     * @param timeout how long a partition's first batches wait for a leader; batches queued behind them stop waiting at
+     *     the same time
      * @param executor appends the batches that have waited
      */
     public PendingAppends(
@@ -72,9 +74,9 @@ public final class PendingAppends {
     }
 
     /**
-     * As {@link LocalPartition#append}. While batches of a partition wait, later ones queue behind them: a batch
-     * that overtook one of its producer would be refused as out of sequence, and Kafka's client then aborts the
-     * transaction.
+     * As {@link LocalPartition#append}. While batches of a partition wait, later ones queue behind them: a batch that
+     * overtook an earlier batch of the same producer would be refused as out of sequence, and Kafka's client then
+     * aborts the transaction.
      *
      * <p>Batches without sequence numbers do not wait. If their producer lost the connection meanwhile and sent them
      * again, they would be appended twice.
@@ -96,7 +98,7 @@ public final class PendingAppends {
                 : results;
     }
 
-    /** @param leader awaited if no other batches of the partition wait */
+    /** @param leader the future that these batches wait for, unless they queue behind earlier batches */
     private List<CompletableFuture<AppendResult>> enqueue(
             LocalPartition partition, List<ByteBuffer> batches, Append append, CompletableFuture<Void> leader) {
         CompletableFuture<List<CompletableFuture<AppendResult>>> appended = tails.compute(

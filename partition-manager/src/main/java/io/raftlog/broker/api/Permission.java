@@ -11,7 +11,10 @@ import java.util.function.Function;
  * <p>Immutable.
  */
 public record Permission(Operation operation, Resource resource) {
-    /** Stands for at least one resource of a type. It is used for requests that list resources or name none. */
+    /**
+     * A resource name that requires the permission on at least one resource of the type. It is used for requests that
+     * list resources or name none.
+     */
     public static final String ANY = "*";
 
     /** Each operation creates its permissions: {@code READ.group("billing")}. */
@@ -39,7 +42,10 @@ public record Permission(Operation operation, Resource resource) {
             return new Permission(this, new Resource.TopicId(id));
         }
 
-        /** One permission for each entry of a request; {@link #ANY} topic if there is none. */
+        /**
+         * Returns one permission for each entry of a request, or the permission on {@link #ANY} topic if the request
+         * has no entries.
+         */
         public <T> List<Permission> topics(Collection<T> entries, Function<T, Resource> topic) {
             return entries.isEmpty()
                     ? List.of(topic(ANY))

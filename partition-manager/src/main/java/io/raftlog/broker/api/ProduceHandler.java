@@ -56,7 +56,8 @@ public final class ProduceHandler {
     /**
      * A validated batch, or the reason for its refusal.
      *
-     * @param badTimestamp a refusal that depends on the clock; the batch may be the retry of one that was appended
+     * @param badTimestamp the refusal, if it is for a timestamp. That check depends on the clock, so the batch may be a
+     *     retry of a batch that was already appended
      */
     private record Admission(ByteBuffer batch, Optional<Refusal> refusal, Optional<Refusal> badTimestamp) {
         int bytes() {
@@ -80,8 +81,9 @@ public final class ProduceHandler {
     private final NodeMeter meter;
 
     /**
-     * @param inFlight counts the bytes of all unacknowledged batches; its capacity limits those of raftlog's own clients
-     * @param diskFull empty while this node has space for new records
+     * @param inFlight counts the bytes of all unacknowledged batches; its capacity limits only the batches of raftlog's
+     *     own clients
+     * @param diskFull the refusal for a full disk; empty while this node has space for new records
      */
     public ProduceHandler(
             Routing routing,
@@ -136,13 +138,18 @@ public final class ProduceHandler {
                 : validateAndAppend(id, batches, LocalPartition::append, Origin.PRODUCER, fences);
     }
 
-    /** Fails batches that the {@link Api} has refused, and keeps later ones of their connection from overtaking them. */
+    /**
+     * Fails batches that the {@link Api} has refused, and keeps later ones of their connection from overtaking them.
+     */
     public List<CompletableFuture<Appended>> refuse(
             PartitionId id, List<ByteBuffer> batches, AppendOrder order, Refusal refusal) {
         return failAll(id, batches, fencesFor(batches, order), new RequestException(refusal).toFuture());
     }
 
-    /** Makes a partition accept the next batch of a producer that it does not know, whatever its sequence number. */
+    /**
+     * Lets a producer that the partition refused as unknown resume with its earliest refused batch, whatever that
+     * batch's sequence number.
+     */
     public void allowResumption(PartitionId id, long producerId) {
         routing.find(id).ifPresent(partition -> partition.allowResumption(producerId));
     }
@@ -179,7 +186,10 @@ public final class ProduceHandler {
                 });
     }
 
-    /** A partition remembers only the newest batches of a producer, so older ones of a retry count as appended. */
+    /**
+     * Throws unless the batch was appended. DUPLICATE_TOO_OLD counts as appended: a partition remembers only a
+     * producer's newest batches, so the older batches of a retry get this error.
+     */
     private static void requireCopied(CompletableFuture<Appended> result) {
         try {
             result.join();
@@ -195,7 +205,10 @@ public final class ProduceHandler {
         return inFlight.usedBytes();
     }
 
-    /** Sequence numbers keep the order by themselves, and a fence would only delay the retries. */
+    /**
+     * Bypasses the connection's fences if all batches have sequence numbers. These already keep the batches in order,
+     * and a fence would only delay the retries.
+     */
     private static AppendOrder fencesFor(List<ByteBuffer> batches, AppendOrder order) {
         return batches.stream().allMatch(batch -> matches(batch, header -> header.producerId() >= 0))
                 ? new AppendOrder()

@@ -16,14 +16,14 @@ import java.util.function.Supplier;
  *
  * <p>Thread-safe.
  *
- * @param status of this node's replica; empty while it has none
+ * @param status the status of this node's metadata replica; empty while the node has no replica
  * @param remote calls {@link #local()} on another node
  */
 public record QuorumHandler(
         Supplier<Optional<RaftGroupStatus>> status,
         Supplier<Optional<RaftGroupMembership>> membership,
         IntFunction<CompletableFuture<Optional<MetadataQuorum>>> remote) {
-    /** Empty if no leader is known, or the leader does not respond. */
+    /** Returns the leader's view of the quorum; empty if no leader is known, or the leader does not respond. */
     public CompletableFuture<Optional<MetadataQuorum>> handle() {
         return status.get()
                 .filter(group -> !group.leader() && group.leaderId() != 0)
@@ -31,7 +31,7 @@ public record QuorumHandler(
                 .orElseGet(() -> CompletableFuture.completedFuture(local()));
     }
 
-    /** Empty unless this node leads the group. */
+    /** Returns this node's view of the quorum; empty unless this node leads the metadata group. */
     public Optional<MetadataQuorum> local() {
         return status.get().filter(RaftGroupStatus::leader).map(group -> {
             List<MetadataQuorum.Replica> replicas = new ArrayList<>();

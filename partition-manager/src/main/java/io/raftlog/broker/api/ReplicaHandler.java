@@ -29,7 +29,7 @@ public final class ReplicaHandler {
     }
 
     /**
-     * Advances the log start offset. Only the leader can.
+     * Advances the log start offset. Fails unless this node leads the partition.
      *
      * @param beforeOffset the first offset to keep
      * @return the new log start offset
@@ -63,7 +63,7 @@ public final class ReplicaHandler {
                 .orElse(leaderEpoch);
     }
 
-    /** 0 if this node has no replica of the partition. */
+    /** The last stable offset; 0 if this node has no replica of the partition. */
     public long lastStableOffset(PartitionId id) {
         return routing.find(id).map(LocalPartition::lastStableOffset).orElse(0L);
     }

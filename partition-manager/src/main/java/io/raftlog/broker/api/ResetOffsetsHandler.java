@@ -81,7 +81,9 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
                         .build());
     }
 
-    /** The coordinator checks for members too, but a dry run does not reach that check. */
+    /**
+     * Fails if the group has members. The coordinator checks for members too, but a dry run does not reach that check.
+     */
     private CompletableFuture<GroupOffsets> offsetsOfEmptyGroup(String groupId) {
         return coordinator.describe(groupId).thenCompose(group -> {
             if (group.getMembersCount() > 0) {
@@ -163,7 +165,10 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
                 .setEndOffset(log.end());
     }
 
-    /** Throws the first error of the plan, because a partial reset would be worse than none. */
+    /**
+     * Returns the offsets to set. Throws if any planned move has an error, because a partial reset would be worse than
+     * none.
+     */
     private static List<Offset> targets(List<OffsetMove> moves) {
         List<Offset> targets = new ArrayList<>();
         for (OffsetMove move : moves) {

@@ -52,7 +52,7 @@ public final class Routing {
         return partition.status().isPresent() && redirect(partition.id()).isEmpty();
     }
 
-    /** Returns the result of a successful append, and throws a refused one. */
+    /** Returns the result of a successful append. Throws if the append was refused. */
     AppendResult.Appended appended(LocalPartition partition, AppendResult result) {
         if (result instanceof AppendResult.Refused refused) {
             throw failure(partition.id(), refused.refusal());
@@ -123,7 +123,10 @@ public final class Routing {
                 "");
     }
 
-    /** Empty while the local replica has no leader: heartbeats may still name one that has just died. */
+    /**
+     * The leader to redirect clients to. Empty while the local replica knows no leader, because heartbeats may still
+     * name a leader that has just died.
+     */
     private Optional<LeaderRedirect> redirect(PartitionId id) {
         if (find(id).flatMap(LocalPartition::status)
                 .filter(status -> status.leaderId() != 0)

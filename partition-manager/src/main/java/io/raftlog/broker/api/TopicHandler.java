@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe.
  */
 public final class TopicHandler {
-    /** The values for a request that leaves them at 0. */
+    /** The partition count and replication factor to use where a request gives 0. */
     public record Defaults(int partitions, int replicationFactor) {}
 
     private final Defaults defaults;
@@ -62,7 +62,7 @@ public final class TopicHandler {
         });
     }
 
-    /** @param assignments as for {@link #create}, of the new partitions */
+    /** @param assignments the nodes of each new partition, as for {@link #create} */
     public CompletableFuture<AlterTopicResponse> alter(AlterTopicRequest request, List<List<Integer>> assignments) {
         return metadata.topic(request.getName()).thenCompose(topic -> {
             Command command = Commands.alterTopic(

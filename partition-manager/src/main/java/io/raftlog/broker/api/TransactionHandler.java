@@ -142,7 +142,7 @@ public final class TransactionHandler {
     }
 
     /**
-     * The check before a TxnOffsetCommit.
+     * Ensures, before a TxnOffsetCommit, that the producer's transaction includes offsets.
      *
      * @param add whether to add the offsets to the transaction, or to verify that the producer has added them
      */

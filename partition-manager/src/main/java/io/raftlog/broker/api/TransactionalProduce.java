@@ -24,7 +24,10 @@ public final class TransactionalProduce {
         this.metadata = metadata;
     }
 
-    /** A producer id never moves to another transactional id, so a stale copy of the metadata is good enough. */
+    /**
+     * Whether the producer id belongs to a different transactional id. A producer id never moves to another
+     * transactional id, so a stale copy of the metadata is good enough.
+     */
     public boolean belongsToAnotherId(long producerId, String transactionalId) {
         return images.transactions()
                 .ofProducer(producerId)

@@ -97,7 +97,7 @@ public final class MetadataAccess {
                 image -> TopicRules.unknownTopic(name, image.topics().keySet()));
     }
 
-    /** As {@link #topic(String)}. */
+    /** Finds a topic by id, in the same way as {@link #topic(String)}. */
     public CompletableFuture<RegisteredTopic> topic(UUID id) {
         return topic("the topic with id " + id, image -> image.topic(id), image -> TopicRules.unknownTopicId(id));
     }

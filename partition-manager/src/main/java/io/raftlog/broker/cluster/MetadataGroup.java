@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Access to the metadata group, on whichever node it has its leader.
+ * Access to the metadata group, whichever node is its leader.
  *
  * <p>Thread-safe.
  */

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
  *
  * <p>Thread-safe.
  *
- * @param newest the highest level of a node; 0 if the node is unreachable
+ * @param newest maps a node id to the highest level that the node supports, or to 0 if the node is unreachable
  */
 public record NodeLevels(IntUnaryOperator newest) {
     /** The registered nodes that support this level. */

@@ -22,7 +22,7 @@ import java.util.function.Supplier;
  * <p>Thread-safe.
  */
 public final class PartitionLeaders {
-    /** Heartbeats and suspicion raise no events, so waiting is polling. */
+    /** Waits have to poll, because neither heartbeats nor the failure detector raise events. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
     private final int nodeId;

@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Where a node listens, and which addresses it advertises. Unset ones are derived from the node's address in {@code
- * cluster.nodes}.
+ * The addresses that a node listens on and advertises. Addresses that are not set are derived from the node's address
+ * in {@code cluster.nodes}.
  *
  * <p>Immutable.
  */
@@ -30,7 +30,7 @@ final class AddressSettings {
     private final List<RaftMember> founding;
     private final int nodeId;
 
-    /** @param settings already validated */
+    /** @param settings the configured values, which must already be validated */
     AddressSettings(Map<String, ConfigSource.Setting> settings, List<RaftMember> founding, int nodeId) {
         this.settings = settings;
         this.founding = founding;
@@ -91,7 +91,8 @@ final class AddressSettings {
     }
 
     /**
-     * The bind host for an advertised address. A host name binds all interfaces, because a machine often resolves its own name to loopback, and its IP address may change.
+     * The bind host for an advertised address. A host name binds all interfaces, because a machine often resolves its
+     * own name to loopback, and its IP address may change.
      */
     private static String bindHost(NodeAddress address) {
         return NUMERIC.matcher(address.host()).matches()
@@ -135,7 +136,7 @@ final class AddressSettings {
         return text(key).isEmpty() ? Optional.empty() : Optional.of(NodeAddress.parse(text(key)));
     }
 
-    /** As the parser reads it, which trims text. */
+    /** Returns the value of a key, trimmed as the configuration parser trims it; empty if the key is not set. */
     private String text(String key) {
         ConfigSource.Setting setting = settings.get(key);
         return setting == null ? "" : setting.value().trim();

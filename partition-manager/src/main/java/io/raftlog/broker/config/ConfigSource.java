@@ -26,7 +26,9 @@ final class ConfigSource {
     private static final String ENVIRONMENT_PREFIX = "RAFTLOG_";
     private static final Pattern CONTINUED = Pattern.compile("(?<!\\\\)(\\\\\\\\)*\\\\$");
 
-    /** @param place for messages: {@code node.properties:7}, {@code RAFTLOG_NODE_ID}, {@code --set} */
+    /**
+     * @param place where the value was set, e.g. {@code node.properties:7}, {@code RAFTLOG_NODE_ID} or {@code --set}
+     */
     record Setting(String value, String place) {}
 
     private final Set<String> known;
@@ -103,7 +105,7 @@ final class ConfigSource {
         settings.put(key, setting);
     }
 
-    /** One line of the properties format, parsed by the JDK. Continuation lines are refused. */
+    /** Parses one line of a properties file with the JDK's parser. Continuation lines are refused. */
     private static Optional<Map.Entry<String, String>> parseLine(String line, String place) throws NodeStartException {
         if (CONTINUED.matcher(line).find() && !line.stripLeading().startsWith("#")) {
             throw broken(place + ": the line ends with a backslash", "write key and value on one line");

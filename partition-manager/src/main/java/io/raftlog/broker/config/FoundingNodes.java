@@ -13,7 +13,10 @@ public final class FoundingNodes {
 
     private FoundingNodes() {}
 
-    /** By node id, ascending. Throws {@link IllegalArgumentException} that names the invalid part. */
+    /**
+     * Returns the nodes in ascending order of id. Throws an {@link IllegalArgumentException} that names the invalid
+     * part.
+     */
     public static List<RaftMember> parse(String text) {
         List<RaftMember> members = new ArrayList<>();
         for (String part : text.split(",", -1)) {

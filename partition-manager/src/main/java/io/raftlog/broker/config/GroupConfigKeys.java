@@ -6,7 +6,10 @@ import static org.apache.kafka.common.config.ConfigDef.Type.INT;
 
 import org.apache.kafka.common.config.ConfigDef;
 
-/** The node's settings for groups of Kafka clients. They have Kafka's names, and are passed to its coordinator unchanged. */
+/**
+ * The node's settings for groups of Kafka clients. They have Kafka's names, and are passed to its coordinator
+ * unchanged.
+ */
 final class GroupConfigKeys {
     static final ConfigDef DEFINITIONS = new ConfigDef()
             .define(
@@ -41,13 +44,16 @@ final class GroupConfigKeys {
 
     private GroupConfigKeys() {}
 
-    /** Adds all of them to the node's other settings. */
+    /** Adds the group settings to the node's other settings. */
     static ConfigDef addTo(ConfigDef others) {
         DEFINITIONS.configKeys().values().forEach(others::define);
         return others;
     }
 
-    /** A default for all groups, and the bounds for a single group's setting. The lower bound is the default. */
+    /**
+     * Defines three keys: the default for all groups, and the minimum and maximum that a single group may set. Both the
+     * default and the minimum are initially {@code value}.
+     */
     private static void defineWithBounds(String protocol, String suffix, int value, int max, String meaning) {
         String prefix = "group." + protocol + ".";
         String groupKey = protocol + "." + suffix;

@@ -20,7 +20,7 @@ import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
  *
  * <p>Immutable.
  *
- * @param heartbeatInterval of the SDK's members
+ * @param heartbeatInterval the heartbeat interval of members that use the SDK
  * @param sessionTimeout a member of the SDK without a heartbeat for this long is removed
  * @param offsetsRetention how long an unused group is safe from eviction
  * @param kafkaConfigs the settings for Kafka clients, by their names in a Kafka broker

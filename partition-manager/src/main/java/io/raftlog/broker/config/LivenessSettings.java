@@ -16,7 +16,7 @@ public record LivenessSettings(Duration heartbeatInterval, Duration suspectAfter
 
     /** Raft entries of a dead leader may still be in the receive buffers when its connection has closed. */
     private static final long SETTLE_MS = 20;
-    /** Longer than a typical election. */
+    /** This timeout is longer than a typical election. */
     private static final long ELECTION_TIMEOUT_MS = 400;
 
     private static final long PRE_VOTE_BACKOFF_MS = 50;

@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable.
  *
- * @param http for health checks and metrics; empty: none; the port may be 0
+ * @param http the address for health checks and metrics, or empty for none; the port may be 0
  * @param foundingNodes the first members of the metadata group, with the addresses of their Raft ports
- * @param values the value of every key, set or not, with the type of its definition; for displays
- * @param set the values that were set, by key, each with its source; for displays
+ * @param values the typed value of every key, including defaults; for display only
+ * @param set the values that were set, by key, each with its source; for display only
  */
 public record NodeConfig(
         String clusterId,
@@ -49,9 +49,9 @@ public record NodeConfig(
         Map<String, String> set) {
 
     /**
-     * @param listen for clients; the port may be 0
+     * @param listen the bind address for clients; the port may be 0
      * @param advertised the address advertised to clients; empty: the bound address
-     * @param routes addresses that replace those of other nodes
+     * @param routes the addresses to connect to instead of those that other nodes advertise
      */
     public record Addresses(
             NodeAddress listen,
@@ -63,7 +63,7 @@ public record NodeConfig(
     /**
      * The port for Kafka clients.
      *
-     * @param listen its port may be 0
+     * @param listen the bind address; the port may be 0
      * @param advertised the address advertised to clients; empty: the bound address
      * @param createsTopics whether a topic is created when a client requests one that does not exist
      */
@@ -76,8 +76,8 @@ public record NodeConfig(
     /**
      * Limits of the connections of Kafka clients.
      *
-     * @param max 0: depends on the limits of the process
-     * @param maxRequestBytes of one request
+     * @param max the maximum number of connections; 0 to derive it from the limits of the process
+     * @param maxRequestBytes the maximum size of one request
      */
     public record KafkaConnections(int max, int maxPerIp, Duration maxIdle, int maxRequestBytes) {}
 
@@ -86,13 +86,13 @@ public record NodeConfig(
     /** @param maxReplicas the maximum number of partition replicas on the node */
     public record Storage(int segmentBytes, int maxReplicas, RaftLogPolicy raftLog) {}
 
-    /** @param freeMinBytes 0: depends on the size of the disk */
+    /** @param freeMinBytes the free space below which records are refused; 0 to derive it from the disk size */
     public record Disk(long freeMinBytes, long ballastBytes) {}
 
     /**
      * @param retentionInterval how often retention runs
      * @param compactionInterval how long compaction waits when no partition needs it
-     * @param scrubInterval how often a replica is read again; zero: never
+     * @param scrubInterval how often a replica is re-read to detect damage; zero for never
      * @param producerIdExpiration the idle time after which a partition drops a producer's state
      */
     public record Maintenance(
@@ -105,10 +105,10 @@ public record NodeConfig(
     public record Timing(Duration election, LivenessSettings liveness, Duration leaderBalance, GroupSettings groups) {}
 
     /**
-     * @param inFlightBytes of produce requests in flight, over all partitions
-     * @param fetchBytes in one fetch response
-     * @param fetchMemoryBytes in all fetch responses that are being sent
-     * @param seedBytesPerSecond sent to other nodes for their replicas
+     * @param inFlightBytes the maximum size of all produce requests in flight, over all partitions
+     * @param fetchBytes the maximum size of one fetch response
+     * @param fetchMemoryBytes the maximum size of all fetch responses that are being sent
+     * @param seedBytesPerSecond the maximum rate at which replica files are sent to other nodes
      */
     public record Limits(
             long inFlightBytes,
@@ -238,7 +238,8 @@ public record NodeConfig(
                             limitOrByHeap(ConfigKeys.GROUP_MAX_OFFSETS, 2 << 10, 2_000_000)),
                     Duration.ofMinutes(number(ConfigKeys.OFFSETS_RETENTION_MINUTES)),
                     kafkaKeys.stream().collect(Collectors.toMap(key -> key, this::number)));
-            // The defaults fit together, and the check loads Kafka's coordinator, which slows a start.
+            // Check only if a key was set: the defaults are consistent, and the check loads Kafka's coordinator, which
+            // slows down the start.
             Optional<String> changed =
                     kafkaKeys.stream().filter(settings::containsKey).findFirst();
             Optional<String> conflict = changed.flatMap(key -> groups.conflict());

@@ -14,7 +14,7 @@ import java.nio.file.Path;
 
 /** Reads small UTF-8 text files that operators write or read. */
 public final class TextFile {
-    /** A longer file cannot be a configuration. */
+    /** The size limit. No plausible configuration file is longer. */
     static final int MAX_BYTES = 1 << 20;
 
     private TextFile() {}

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 public final class Assignments {
     private Assignments() {}
 
-    /** Ordered by topic id and partition. The name of a deleted topic is empty. */
+    /** Groups the partitions by topic, ordered by topic id and partition. The name of a deleted topic is empty. */
     public static List<AssignedTopic> byTopic(Collection<PartitionId> partitions, MetadataImage image) {
         return indexesByTopic(partitions).entrySet().stream()
                 .map(topic -> AssignedTopic.newBuilder()

@@ -23,8 +23,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * The coordinator of consumer groups. Its state is replicated by the metadata group, and only the coordinator on that
- * group's leader serves requests; all others fail with {@code NOT_COORDINATOR}. A change is on disk on a majority when its
- * future completes. Futures fail with {@link RequestException}.
+ * group's leader serves requests; all others fail with {@code NOT_COORDINATOR}. A change is on disk on a majority when
+ * its future completes. Futures fail with {@link RequestException}.
  *
  * <p>Thread-safe.
  */
@@ -39,14 +39,14 @@ public interface GroupCoordinator {
     int STATIC_LEAVE_EPOCH = -2;
 
     /**
-     * Handles a valid heartbeat. The response has {@link #LEAVE_EPOCH} also if the member was removed because it exceeded
-     * its progress timeout.
+     * Handles a valid heartbeat. The response has {@link #LEAVE_EPOCH} also if the member was removed because it
+     * exceeded its progress timeout.
      */
     CompletableFuture<GroupHeartbeatResponse> heartbeat(GroupHeartbeatRequest request, InetAddress clientAddress);
 
     /**
-     * Completes with true as soon as the member's next heartbeat would change its assignment. Completes with false after
-     * the timeout, or when the same member calls this again.
+     * Completes with true as soon as the member's next heartbeat would change its assignment. Completes with false
+     * after the timeout, or when the same member calls this again.
      */
     CompletableFuture<Boolean> awaitAssignmentChange(String groupId, UUID memberId, Duration timeout);
 
@@ -71,7 +71,7 @@ public interface GroupCoordinator {
     /** All groups, ordered by id. */
     CompletableFuture<List<ListedGroup>> list();
 
-    /** The group, without {@code coordinator_id}. */
+    /** Describes the group. The field {@code coordinator_id} is not set. */
     CompletableFuture<GroupInfo> describe(String groupId);
 
     /** The group's rebalances, newest first. */

@@ -48,7 +48,7 @@ public record GroupOffsets(Map<PartitionId, Offset> offsets, Map<UUID, Integer> 
     /**
      * Offsets that were checked against their partitions, and are to be committed.
      *
-     * @param member empty for a caller that is not a member, which is allowed while the group has none
+     * @param member empty for a caller that is not a member, which may commit only while the group has no members
      * @param rewind whether an offset may be lower than the committed one
      * @param transaction if present, the offsets are accepted all or none, and take effect when it commits
      */

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe.
  */
 public interface LeaderQueries {
-    /** Offset -1 if no record is late enough. */
+    /** Finds the offset at a position. The offset is -1 if a search by time finds no record. */
     CompletableFuture<TimedOffset> offset(PartitionId partition, OffsetPosition position);
 
     /** Timestamp of the first record at or after the offset; -1 if there is none. */

@@ -10,8 +10,8 @@ import java.util.Optional;
 
 /**
  * Refuses to start a node that has halted several times in a short time for the same reason: it would halt again, and
- * each time its groups would need elections. If it halted because it could not apply an entry, once is enough: the
- * entry is still in the log.
+ * each time its groups would need elections. If the node halted because it could not apply an entry, one halt is
+ * enough, because the entry is still in the log.
  *
  * <p>A full disk does not count. The free space is checked directly, see {@code DiskSpaceGuard}.
  */
@@ -28,7 +28,7 @@ public final class CrashLoopGuard {
 
     static Optional<Refusal> refusal(List<HaltNote> notes, Path file) {
         if (notes.isEmpty() || notes.get(notes.size() - 1).newestLevel() < Format.NEWEST_LEVEL) {
-            // The halt was that of an older version, and the upgrade may have fixed its cause.
+            // The node never halted, or an older version halted and the upgrade may have fixed the cause.
             return Optional.empty();
         }
         HaltNote latest = notes.get(notes.size() - 1);
@@ -45,7 +45,7 @@ public final class CrashLoopGuard {
         HaltNote first = recent.get(0);
         HaltNote last = recent.get(MAX_HALTS - 1);
         boolean sameReason = recent.stream().allMatch(note -> note.signature().equals(last.signature()));
-        // Negative if the clock was set back in between. Then the halts count as far apart.
+        // The duration is negative if the clock was set back in between. Such halts count as far apart.
         Duration apart = Duration.between(first.at(), last.at());
         boolean withinWindow = !apart.isNegative() && apart.compareTo(WINDOW) <= 0;
         if (!sameReason || !withinWindow || last.code() == ErrorCode.STORAGE_FULL) {

@@ -40,7 +40,7 @@ public record HaltNote(
         String reason,
         String cause,
         int newestLevel) {
-    /** The limit for the reason and for the cause, in UTF-8. A slot has room for both. */
+    /** The limit for the reason and for the cause, in UTF-8 bytes. A slot of {@link HaltNotes} has room for both. */
     static final int MAX_TEXT_BYTES = 1_800;
 
     /** What to do if a process has reached its limit of open files. */
@@ -77,7 +77,7 @@ public record HaltNote(
         if (chain(failure).stream().anyMatch(NewerCommandException.class::isInstance)) {
             return ErrorCode.VERSION_TOO_OLD;
         }
-        // Checked first: a codec that cannot read an entry may throw an IOException, although the disk is fine.
+        // Check this before IOException: a codec that cannot read an entry may throw one although the disk is fine.
         if (chain(failure).stream().anyMatch(InapplicableEntryException.class::isInstance)) {
             return ErrorCode.ENTRY_INAPPLICABLE;
         }
@@ -132,7 +132,7 @@ public record HaltNote(
         return line;
     }
 
-    /** Equal for halts for the same reason, whatever the time and place. */
+    /** Returns a text that is equal for halts with the same reason, ignoring numbers and ids. */
     String signature() {
         return code + " " + DETAILS.matcher(reason).replaceAll("#");
     }
@@ -142,7 +142,7 @@ public record HaltNote(
         return "node " + nodeId + " stopped itself at " + at + ": " + reason + ": " + cause;
     }
 
-    /** What to do about it. */
+    /** What the operator should do about the halt. */
     public String hint() {
         return switch (code) {
             case STORAGE_FULL -> "free space on the disk of its data directory, then start it again";

@@ -12,7 +12,8 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * The text format of a halt note: a header with the version, a line for each field, and a checksum of the preceding lines.
+ * The text format of a halt note: a header with the version, a line for each field, and a checksum of the preceding
+ * lines.
  *
  * <pre>
  *   raftlog-halted 1

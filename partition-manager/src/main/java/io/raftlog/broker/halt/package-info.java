@@ -1,4 +1,4 @@
-/** Halting a node that can no longer keep its promises, and what its next start does about it. */
+/** Halts a node after a fatal error, records the reason, and detects crash loops at the next start. */
 @NullMarked
 package io.raftlog.broker.halt;
 

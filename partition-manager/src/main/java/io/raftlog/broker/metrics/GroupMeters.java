@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  * <p>Confined to one scrape at a time.
  */
 final class GroupMeters {
-    /** Pairs of group and topic; those with the largest lag are shown. */
+    /** The maximum number of (group, topic) pairs that are reported. Those with the largest lag are chosen. */
     private static final int MAX_SERIES = 1_000;
 
     private final Gauges gauges;
@@ -30,7 +30,7 @@ final class GroupMeters {
     private final Map<String, Rebalances> counted = new HashMap<>();
     private boolean initialized;
 
-    /** The lag of a group in one topic; -1: that of a partition is unknown. */
+    /** The lag of a group in one topic. A value is -1 if the lag of one of the partitions is unknown. */
     private record TopicLag(Tags tags, long records, long behindMs) {}
 
     /** A group's counters, and the last generation that they include. */

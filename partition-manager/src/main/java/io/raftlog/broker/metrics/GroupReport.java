@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>Immutable.
  *
- * @param rebalances the most recent ones, newest first
+ * @param rebalances the most recent rebalances, newest first
  */
 record GroupReport(GroupLag lag, List<Rebalance> rebalances) {
     /** All groups, except those that cannot be described now. Fails unless this node is the coordinator. */

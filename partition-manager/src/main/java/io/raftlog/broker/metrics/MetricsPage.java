@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 public final class MetricsPage {
     private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
     private static final Duration QUERY_TIMEOUT = Duration.ofMillis(50);
-    /** Older reports are not shown. */
+    /** Group reports that are older than this are not shown. */
     private static final long VALID_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private record Query(long atNanos, CompletableFuture<List<GroupReport>> reports) {}
@@ -59,7 +59,7 @@ public final class MetricsPage {
 
     private synchronized CompletableFuture<List<GroupReport>> groups(GetNodeStatusResponse status) {
         if (status.getMetadataLeaderId() != status.getNodeId()) {
-            // Another node coordinates them.
+            // Another node is the group coordinator and reports the group metrics.
             return CompletableFuture.completedFuture(List.of());
         }
         if (currentQuery.reports().isDone()) {

@@ -26,7 +26,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The metrics registry of a node, and its traffic counters. No metric has a partition label, because a node has thousands of partitions.
+ * The metrics registry of a node, and its traffic counters. No metric has a partition label, because a node has
+ * thousands of partitions.
  *
  * <p>Thread-safe.
  */
@@ -52,7 +53,7 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
     /** Whether a partition's former leader is suspected. */
     private volatile Predicate<PartitionId> leaderSuspected = partition -> false;
 
-    /** @param images for the names of topics */
+    /** @param images provides the names of topics */
     public NodeMetrics(String clusterId, int nodeId, LatestMetadata images) {
         this.images = images;
         registry.config().commonTags("cluster", clusterId, "node", Integer.toString(nodeId));
@@ -137,7 +138,7 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
         return Counter.builder(name).description(help).tag("topic", topic).register(registry);
     }
 
-    /** For the metrics that are computed for each scrape. */
+    /** The registry, for adding the metrics that are computed for each scrape. */
     MeterRegistry registry() {
         return registry;
     }

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 
 /** The gauges that come from the same status as {@code raftlog cluster health}. */
 final class StatusGauges {
-    /** Followers respond every second, even to an idle leader. */
+    /** A follower counts as missing after this long. Followers respond every second, even to an idle leader. */
     private static final long MISSING_AFTER_MS = 10_000;
 
     private StatusGauges() {}

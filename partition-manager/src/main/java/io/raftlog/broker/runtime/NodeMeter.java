@@ -14,7 +14,7 @@ public interface NodeMeter extends PartitionReplica.Observer {
     /**
      * A batch is on disk on a majority of the replicas. Duplicates are not reported.
      *
-     * @param nanos since the batch was admitted
+     * @param nanos the time since the batch was admitted
      */
     default void appended(PartitionId partition, int bytes, int records, long nanos) {}
 

@@ -21,7 +21,9 @@ public record NodeThreads(
         implements AutoCloseable {
     private static final int MIN_REQUEST_THREADS = 4;
     private static final int MIN_COMMIT_THREADS = 2;
-    /** A thread may hold all records of a batch, uncompressed. Together they get a quarter of the heap at most. */
+    /**
+     * A codec thread may hold a whole uncompressed batch. The factor limits all codec threads to a quarter of the heap.
+     */
     private static final long HEAP_PER_CODEC_THREAD = 4L * RecordBatch.MAX_UNCOMPRESSED_BYTES;
 
     public static NodeThreads start() {

@@ -47,7 +47,9 @@ public final class PeriodicTask implements AutoCloseable {
         schedule(Duration.ZERO);
     }
 
-    /** Interrupts the current run and closes the task. Not for tasks that use file channels: an interrupt closes them. */
+    /**
+     * Interrupts the current run and closes the task. Not for tasks that use file channels: an interrupt closes them.
+     */
     public void interrupt() {
         thread.shutdownNow();
         close();
@@ -73,7 +75,7 @@ public final class PeriodicTask implements AutoCloseable {
         try {
             next = thread.schedule(this::run, delay.toMillis(), TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            next = null; // Closed.
+            next = null; // The task is closed.
         }
     }
 

@@ -54,7 +54,9 @@ public final class RequestException extends RuntimeException {
                 : Optional.empty();
     }
 
-    /** Unwraps the failure of a future, inside {@code handle} or {@code exceptionally}. Rethrows any other exception. */
+    /**
+     * Unwraps the failure of a future, inside {@code handle} or {@code exceptionally}. Rethrows any other exception.
+     */
     public static RequestException unwrap(Throwable failure) {
         return find(failure).orElseThrow(() -> new CompletionException(Futures.cause(failure)));
     }

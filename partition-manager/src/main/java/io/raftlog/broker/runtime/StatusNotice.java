@@ -8,6 +8,6 @@ import io.raftlog.protocol.ErrorCode;
  * <p>Immutable.
  *
  * @param hint what to do next, a command if there is one; may be empty
- * @param over whether it reports something past that needs no action
+ * @param over whether the notice reports a past event that needs no action
  */
 public record StatusNotice(ErrorCode code, String message, String hint, boolean over) {}

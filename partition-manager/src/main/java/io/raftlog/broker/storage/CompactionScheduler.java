@@ -46,7 +46,7 @@ final class CompactionScheduler {
     private final InstantSource clock;
     /** Replicas whose compaction failed, and when to try again. */
     private final Map<PartitionId, Long> failedUntilMs = new HashMap<>();
-    /** Whether overdue records waited for the Raft log in the last pass. */
+    /** Whether the last pass found overdue records that the Raft log still refers to. */
     private boolean waiting;
     /** Created lazily, because it allocates a large buffer. */
     private @Nullable LogCleaner cleaner;

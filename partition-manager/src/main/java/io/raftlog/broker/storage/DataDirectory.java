@@ -84,7 +84,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Random, so that an empty directory which replaces this one has another id. */
+    /** The id of this directory. It is random, so that an empty directory which replaces this one has another id. */
     public UUID directoryId() {
         return identity.directoryId();
     }
@@ -177,10 +177,10 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Deletes a partition's files. A crash in between leaves nothing that looks like a partition. */
+    /** Deletes a partition's files. A crash during the deletion leaves nothing that looks like a partition. */
     void discard(PartitionId id) throws IOException {
         discard(partition(id));
-        // These exist if a seed was being received or installed.
+        // These sibling directories exist if a seed was being received or installed.
         for (Path beside : SeedInstallation.siblings(partition(id))) {
             discard(beside);
         }

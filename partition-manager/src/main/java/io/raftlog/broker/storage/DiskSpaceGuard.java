@@ -26,7 +26,7 @@ public final class DiskSpaceGuard {
     private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceGuard.class);
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
     private static final Duration LOW_SPACE_CHECK_INTERVAL = Duration.ofMillis(100);
-    /** With less free space than this many times the limit, one second of writing could reach it. */
+    /** Checks are more frequent below this multiple of the limit, where one second of writing could reach the limit. */
     private static final int LOW_SPACE_FACTOR = 4;
 
     private final Path directory;
@@ -45,7 +45,8 @@ public final class DiskSpaceGuard {
     }
 
     /**
-     * Must be called before any other part of the node writes. Deletes the ballast if the node could not start otherwise.
+     * Must be called before any other part of the node writes. Deletes the ballast if the node could not start
+     * otherwise.
      *
      * @throws NodeStartException if the disk is full
      */
@@ -126,7 +127,7 @@ public final class DiskSpaceGuard {
         return low;
     }
 
-    /** Bytes that can be written before new records are refused; negative if they are. */
+    /** The free bytes above {@link SpaceLimits#resumeBytes}; negative if there is less free space than that. */
     public long spare() throws IOException {
         return space.free() - limits.resumeBytes();
     }

@@ -9,10 +9,10 @@ public interface LocalReplicas {
     /** The partitions that have files on this node, open or not. */
     Set<PartitionId> onDisk() throws IOException;
 
-    /** The replica's group is open: requests may use it. */
+    /** Makes the replica available to requests. Called once its Raft group is open. */
     void serve(PartitionId id);
 
-    /** The replica's group is about to be closed: no request may use it from now on. */
+    /** Makes the replica unavailable to requests. Called before its Raft group is closed. */
     void retire(PartitionId id);
 
     /** Deletes the files of a replica whose group is closed. */

@@ -23,9 +23,12 @@ public final class LogMaintenance implements AutoCloseable {
     /** How soon trimmed or expired segments are deleted once the Raft log no longer refers to them. */
     private static final Duration DELETE_INTERVAL = Duration.ofSeconds(5);
 
-    /** For the keys of the partition that is being compacted: 30 bytes each. With more keys it takes several passes. */
+    /**
+     * The memory for the keys of the partition that is being compacted, at 30 bytes per key. A partition with more keys
+     * needs several passes.
+     */
     private static final int COMPACTION_MEMORY_BYTES = 32 << 20;
-    /** Over all partitions. */
+    /** The scrubber's read rate, over all partitions together. */
     private static final long SCRUB_BYTES_PER_SECOND = 16 << 20;
 
     private final OpenReplicas replicas;
@@ -39,8 +42,8 @@ public final class LogMaintenance implements AutoCloseable {
     private final PeriodicTask scrubTask;
 
     /**
-     * @param clock for the age of records
-     * @param reports receives damaged replicas
+     * @param clock determines the age of records
+     * @param reports receives the rebuild requests for damaged replicas
      */
     public LogMaintenance(
             NodeConfig config,
@@ -105,7 +108,7 @@ public final class LogMaintenance implements AutoCloseable {
 
     @Override
     public void close() {
-        // Interrupting these two is safe, because they use no interruptible file channel.
+        // Interrupting compaction and scrubbing is safe, because they use no interruptible file channel.
         compactionTask.interrupt();
         scrubTask.interrupt();
         retentionTask.close();

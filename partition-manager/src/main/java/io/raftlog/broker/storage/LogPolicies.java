@@ -12,7 +12,7 @@ import org.apache.kafka.common.config.TopicConfig;
 
 /** Converts topic settings into the policies of partition logs. */
 public final class LogPolicies {
-    /** Positions in a segment are ints; this leaves room to add the length of a read to one. */
+    /** Positions in a segment are ints. With this limit, a position plus the length of a read does not overflow. */
     private static final int MAX_SEGMENT_BYTES = 1 << 30;
 
     private LogPolicies() {}

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class NativeCodecs {
     private static final Logger LOG = LoggerFactory.getLogger(NativeCodecs.class);
-    /** The properties of zstd-jni and snappy-java for the directory. */
+    /** The system properties that tell zstd-jni and snappy-java where to unpack their libraries. */
     private static final List<String> SETTINGS = List.of("ZstdTempFolder", "org.xerial.snappy.tempdir");
 
     /** A library that a codec has unpacked, at the end of a line of {@code /proc/self/maps}. */
@@ -62,7 +62,7 @@ public final class NativeCodecs {
 
     private static void unpackInto(Path own) {
         try {
-            // Left behind by a process that was killed.
+            // Delete the libraries that a killed process has left behind.
             FileTree.delete(own);
             Files.createDirectories(own);
             SETTINGS.stream()
@@ -73,7 +73,10 @@ public final class NativeCodecs {
         }
     }
 
-    /** A mapped file stays usable without its name. Only Linux lists the mapped files. */
+    /**
+     * Deletes the files of the loaded libraries, which stay usable because they are mapped. This works only on Linux,
+     * which lists the mapped files.
+     */
     private static void deleteLoadedLibraries() {
         Path maps = Path.of("/proc/self/maps");
         try {

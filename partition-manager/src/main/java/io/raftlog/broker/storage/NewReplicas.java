@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks whether an empty replica of a new partition was open on this node before. Each one is recorded in a file before it
- * is opened for the first time.
+ * Tracks whether an empty replica of a new partition was open on this node before. Each one is recorded in a file
+ * before it is opened for the first time.
  *
  * <p>Confined to one thread.
  */
@@ -44,8 +44,8 @@ public final class NewReplicas {
     /**
      * Must be called before any of these replicas is opened.
      *
-     * @param blank all replicas on this node of which the metadata does not know yet that they have had entries, as of
-     *     the start of this process or later
+     * @param blank all replicas on this node that have never held entries according to the metadata, which must be at
+     *     least as recent as the start of this process
      */
     public void expect(Set<PartitionId> blank) {
         try {
@@ -60,7 +60,7 @@ public final class NewReplicas {
         if (recorded == null) {
             Optional<Set<PartitionId>> before = read();
             if (before.isEmpty()) {
-                // It is not known what was opened before.
+                // The file is missing or damaged, so any of these replicas may have been open before.
                 write(blank);
                 return;
             }
@@ -75,9 +75,10 @@ public final class NewReplicas {
     }
 
     /**
-     * The history with which to open an expected replica. It is new only the first time, because afterwards it may have had entries.
+     * Returns the history with which to open a replica that was passed to {@link #expect}. A replica counts as new only
+     * the first time, because afterwards it may have had entries.
      *
-     * @throws IOException if it could not be recorded, and so must not be opened
+     * @throws IOException if the replica could not be recorded in the file, and so must not be opened
      */
     public ReplicaHistory open(PartitionId id) throws IOException {
         if (recorded == null || !recorded.contains(id)) {

@@ -28,7 +28,9 @@ import java.util.UUID;
  * @param foundingNodes the first members of the metadata group; the groups in the directory use these addresses
  */
 record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMember> foundingNodes) {
-    /** The format of the directory. Any other is refused: its Raft logs could be applied differently. */
+    /**
+     * The format version of the directory. Other versions are refused: their Raft logs could be applied differently.
+     */
     static final int FORMAT = 4;
 
     static final String FILE = "node.identity";
@@ -113,7 +115,7 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
         }
     }
 
-    /** Atomic and durable: with a torn identity the node could not start. */
+    /** Writes the file atomically and durably, because the node could not start with a torn identity file. */
     private void write(Path directory, Path file) throws IOException {
         Properties properties = new Properties();
         properties.setProperty("format", String.valueOf(FORMAT));

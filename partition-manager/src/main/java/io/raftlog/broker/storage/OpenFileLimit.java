@@ -18,13 +18,13 @@ import java.lang.management.ManagementFactory;
  * @param open how many are open now
  */
 public record OpenFileLimit(long max, long open) {
-    /** The descriptors of a node without replicas, and as many again for client connections. */
+    /** Descriptors reserved for a node without replicas, plus the same number for client connections. */
     private static final int RESERVED = 160;
 
     /** The partition log (opened twice, for zero-copy sends), the Raft log, the durable mark and the lock. */
     private static final int PER_IDLE_REPLICA = 5;
 
-    /** Leaves room for a second segment. */
+    /** One more descriptor leaves room for a second segment. */
     private static final int PER_REPLICA = PER_IDLE_REPLICA + 1;
 
     public static OpenFileLimit now() {
@@ -33,7 +33,9 @@ public record OpenFileLimit(long max, long open) {
                 : new OpenFileLimit(Long.MAX_VALUE, 0);
     }
 
-    /** How many replicas this node can hold; at least one, so that a node with a very low limit can be tried. */
+    /**
+     * How many replicas this node can hold; at least one, so that a node with a very low limit can still be tried out.
+     */
     public int replicas() {
         return (int) Math.max(1, Math.min(Integer.MAX_VALUE, (max - RESERVED) / PER_REPLICA));
     }
@@ -53,7 +55,7 @@ public record OpenFileLimit(long max, long open) {
         }
     }
 
-    /** Throws if the replicas that are open could run out of descriptors with one more. */
+    /** Throws if opening one more replica could leave the open replicas without free descriptors. */
     public void requireRoomForReplica() throws IOException {
         if (max - open < 4 * PER_REPLICA) {
             throw new IOException("this process has " + open + " files open and may have " + max

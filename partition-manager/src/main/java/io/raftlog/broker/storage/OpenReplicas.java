@@ -47,7 +47,7 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
         this.observer = observer;
     }
 
-    /** Opens or creates a replica's files. Called by its Raft group for the state machine. */
+    /** Opens or creates a replica's files. Its Raft group calls this to get the state machine. */
     public ReplicatedStateMachine open(PartitionId id) {
         try {
             PartitionReplica replica =
@@ -59,7 +59,7 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
         }
     }
 
-    /** The groups of all replicas opened so far are open, except those that were refused. */
+    /** Makes all replicas opened so far available to requests, except those whose Raft groups were refused. */
     public void serveAllBut(Set<UUID> refused) {
         opening.keySet().removeIf(id -> refused.contains(id.asUuid()));
         Set.copyOf(opening.keySet()).forEach(this::serve);

@@ -13,18 +13,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How many replicas this process can hold, and which of its limits determines that. Beyond it, all nodes of a cluster would
- * fail together: they get the replicas of a new topic at the same time.
+ * How many replicas this process can hold, and which of its limits determines that number. If the capacity were
+ * exceeded, all nodes of a cluster would fail together, because they get the replicas of a new topic at the same time.
  *
  * <p>Immutable.
  *
- * @param replicas at least one, so that a node with very low limits can be tried
- * @param limit what to raise, and how
+ * @param replicas the capacity; at least one, so that a node with very low limits can still be tried out
+ * @param limit names the limit that determines the capacity, and how to raise it
  */
 public record ReplicaCapacity(int replicas, String limit) {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaCapacity.class);
 
-    /** Five for an idle replica, and more during its elections. */
+    /** An idle replica has five threads, and more during its elections. */
     private static final int THREADS_PER_REPLICA = 6;
     /** The threads of a node without replicas, and some for clients. */
     private static final int OTHER_THREADS = 250;
@@ -80,7 +80,9 @@ public record ReplicaCapacity(int replicas, String limit) {
         return (int) Math.max(1, Math.min(Integer.MAX_VALUE, replicas));
     }
 
-    /** Returns {@code Long.MAX_VALUE} if the file says {@code max} or does not exist, as on systems other than Linux. */
+    /**
+     * Returns {@code Long.MAX_VALUE} if the file says {@code max} or does not exist, as on systems other than Linux.
+     */
     static long read(Path limit) {
         if (!Files.exists(limit)) {
             return Long.MAX_VALUE;

@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Reads this node's replicas again, one at a time and slowly, and requests a rebuild of those that are damaged.
  *
- * <p>Opening a replica only checks what is newer than its checkpoint, and older records are rarely read. Without this,
- * damage would be found only when another replica is lost and has to be copied from this one.
+ * <p>Opening a replica only checks what is newer than its checkpoint, and older records are rarely read. Without
+ * scrubbing, damage would be found only when another replica is lost and has to be copied from the damaged one.
  *
  * <p>Each replica is read once after it was opened or copied, and then at intervals. Damage that was found while a
  * replica was read for another node is reported as well. Confined to one thread.
@@ -48,7 +48,8 @@ final class ReplicaScrubber {
 
     /**
      * @param replicas the serving replicas; a rebuilt replica is a new object
-     * @param interval zero: never; damage found by other readers is reported in any case
+     * @param interval how often each replica is read, or zero for never; damage that other readers find is reported in
+     *     any case
      */
     ReplicaScrubber(
             int nodeId,
@@ -70,7 +71,7 @@ final class ReplicaScrubber {
         List<PartitionReplica> open = List.copyOf(replicas.get());
         verifiedAt.keySet().retainAll(open);
         damaged.retainAll(open);
-        // The damage is gone with the replaced files.
+        // A replica whose files were replaced is no longer damaged.
         damaged.removeIf(
                 replica -> replica.hasUnverifiedFiles() && replica.damage().isEmpty());
         reportedAt.keySet().retainAll(open);
@@ -106,8 +107,8 @@ final class ReplicaScrubber {
     }
 
     /**
-     * Repeated until the replica is replaced. The metadata group and the partition's leader decide when that is
-     * possible.
+     * Requests a rebuild of a damaged replica. The request is repeated until the replica is replaced; the metadata
+     * group and the partition's leader decide when that is possible.
      */
     private void report(PartitionReplica replica, MetadataImage image) {
         long now = nanoTime.getAsLong();

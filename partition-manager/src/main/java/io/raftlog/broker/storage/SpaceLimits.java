@@ -5,9 +5,10 @@ package io.raftlog.broker.storage;
  *
  * <p>Immutable.
  *
- * @param writeBytes with less, new records are refused
- * @param resumeBytes with at least this much, records are accepted again; the gap to {@code writeBytes} is hysteresis
- * @param startBytes with less, a node does not start: the first write to its Raft log would halt it
+ * @param writeBytes the free space below which new records are refused
+ * @param resumeBytes the free space at which records are accepted again; the gap to {@code writeBytes} is hysteresis
+ * @param startBytes the free space below which a node does not start, because the first write to its Raft log would
+ *     halt it
  * @param ballastBytes size of the file that is deleted so that the node can start
  */
 public record SpaceLimits(long writeBytes, long resumeBytes, long startBytes, long ballastBytes) {
@@ -18,8 +19,9 @@ public record SpaceLimits(long writeBytes, long resumeBytes, long startBytes, lo
     private static final long START_BYTES = 8 * MIB;
 
     /**
-     * @param configuredBytes the free space below which records are refused; 0 for a twentieth of the disk, at least 32 MiB and at most 1 GiB
-     * @param ballastBytes reduced to a fiftieth of the disk if it is more
+     * @param configuredBytes the free space below which records are refused; 0 for a twentieth of the disk, at least 32
+     *     MiB and at most 1 GiB
+     * @param ballastBytes the configured size of the ballast file; it is capped at a fiftieth of the disk
      */
     public static SpaceLimits of(long configuredBytes, long ballastBytes, long totalBytes) {
         long write = configuredBytes > 0

@@ -8,7 +8,7 @@ import java.util.UUID;
  * the member id, so that a list of transactions shows their owners.
  */
 public record MemberOfGroup(String groupId, UUID memberId) {
-    /** Does not occur in a member id, so its last occurrence ends the group id. */
+    /** The separator does not occur in a member id, so its last occurrence ends the group id. */
     private static final char SEPARATOR = '/';
 
     public String transactionalId() {

@@ -44,14 +44,14 @@ public final class TransactionCommands {
         this.group = group;
     }
 
-    /** Never fails: if the outcome is unknown, the reply is a refusal that says so. */
+    /** Proposes a command. The future never fails: if the outcome is unknown, the reply is a refusal that says so. */
     public CompletableFuture<TransactionReply> send(TransactionChange command) {
         return send(command, ANY_EPOCH);
     }
 
     /**
-     * As {@link #send(TransactionChange)}, but the command is ignored once another coordinator has started. The
-     * producer has retried it there, and may be in its next transaction.
+     * As {@link #send(TransactionChange)}, but the command is ignored once another coordinator has started. By then the
+     * producer has retried the command on the new coordinator, and may be in its next transaction.
      *
      * @param coordinatorEpoch the epoch in which this node received the command
      */
@@ -83,7 +83,8 @@ public final class TransactionCommands {
             }
             coordinatorEpoch = queue.get(0).coordinatorEpoch();
             int characters = 0;
-            // Skipping commands of other epochs reorders none of one producer, which waits for each response.
+            // Commands of other coordinator epochs wait for a later entry. This cannot reorder the commands of one
+            // producer, because a producer waits for each response.
             for (Iterator<Queued> all = queue.iterator();
                     all.hasNext() && batch.size() < MAX_COMMANDS_PER_ENTRY && characters < MAX_ID_CHARACTERS; ) {
                 Queued one = all.next();

@@ -63,11 +63,11 @@ public final class TransactionCoordinator {
     }
 
     /**
-     * Gives a producer a new epoch, which fences its predecessor. An open transaction is aborted, and this fails with {@code
-     * TRANSACTION_ENDING} until it has ended. Throws {@code INVALID_REQUEST} only for a timeout out of range.
+     * Gives a producer a new epoch, which fences its predecessor. An open transaction is aborted, and this fails with
+     * {@code TRANSACTION_ENDING} until it has ended. Throws {@code INVALID_REQUEST} only for a timeout out of range.
      *
      * @param current the producer's identity so far, or {@link TransactionalProducer#uninitialized}
-     * @param coordinatorEpoch called when the command is ready
+     * @param coordinatorEpoch supplies the coordinator epoch just before the command is sent
      */
     public CompletableFuture<TransactionalProducer> init(
             TransactionalProducer current, int timeoutMs, LongSupplier coordinatorEpoch) {
@@ -84,7 +84,8 @@ public final class TransactionCoordinator {
     private CompletableFuture<TransactionalProducer> begin(
             TransactionalProducer current, int timeoutMs, LongSupplier coordinatorEpoch) {
         String id = current.transactionalId();
-        // Unused ids are evicted at half of this size, so only a flood of ids or of open transactions reaches it.
+        // Unused ids are evicted above maxIdBytes, so only a flood of ids or of open transactions reaches twice that
+        // size.
         long bytes = replica().bytes();
         if (bytes >= 2 * limits.maxIdBytes() && replica().find(id).isEmpty()) {
             return new RequestException(
@@ -107,7 +108,10 @@ public final class TransactionCoordinator {
                 .thenAccept(TransactionCoordinator::requireAccepted);
     }
 
-    /** Adds partitions, and offsets if requested, to a producer's transaction. Waits for the previous one to end. */
+    /**
+     * Adds partitions, and offsets if requested, to a producer's transaction. First waits for the previous transaction
+     * to end.
+     */
     public CompletableFuture<Void> add(
             TransactionalProducer producer, Set<PartitionId> partitions, boolean offsets, long coordinatorEpoch) {
         return gate.enlist(enlistment(producer, partitions, offsets), coordinatorEpoch)
@@ -137,7 +141,9 @@ public final class TransactionCoordinator {
                 .thenAccept(TransactionCoordinator::requireAccepted);
     }
 
-    /** Commits or aborts the transaction of an SDK client. A retry succeeds while the markers are still being written. */
+    /**
+     * Commits or aborts the transaction of an SDK client. A retry succeeds while the markers are still being written.
+     */
     public CompletableFuture<Void> end(TransactionalProducer producer, boolean commit) {
         return decide(producer, commit, ANY_EPOCH).exceptionally(failure -> {
             RequestException error = RequestException.unwrap(failure);

@@ -43,7 +43,7 @@ public final class TransactionExpiration {
 
     private record TransactionKey(long producerId, long number) {}
 
-    /** @param newer how many ids of its series were used after it */
+    /** @param newer how many ids of the same series were used more recently than this id */
     private record Unused(Transaction transaction, int newer) {}
 
     private final TransactionLimits limits;
@@ -53,7 +53,7 @@ public final class TransactionExpiration {
     private long lastIdCheckNanos;
     private CompletableFuture<?> proposed = CompletableFuture.completedFuture(null);
 
-    /** @param nanoTime monotonic */
+    /** @param nanoTime a monotonic clock */
     public TransactionExpiration(TransactionLimits limits, InstantSource clock, LongSupplier nanoTime) {
         this.limits = limits;
         this.clock = clock;
@@ -61,7 +61,9 @@ public final class TransactionExpiration {
         this.lastIdCheckNanos = nanoTime.getAsLong();
     }
 
-    /** Proposes what is due, unless earlier commands still wait: they would pile up while the metadata group is slow. */
+    /**
+     * Proposes what is due, unless earlier commands still wait: they would pile up while the metadata group is slow.
+     */
     public void propose(Transactions transactions, TransactionCommands commands) {
         if (proposed.isDone()) {
             proposed = CompletableFuture.allOf(
@@ -90,7 +92,10 @@ public final class TransactionExpiration {
         return commands;
     }
 
-    /** The wall clock may jump, so it gives a transaction's age only when the transaction is first seen. */
+    /**
+     * Returns a command for each transaction that has timed out. The wall clock may jump, so it is used only for a
+     * transaction's age when the transaction is first seen. From then on the monotonic clock counts.
+     */
     private List<TransactionChange> timedOut(Transactions transactions) {
         List<Transaction> unfinished = transactions.unfinished();
         long nowMs = clock.millis();
@@ -130,7 +135,7 @@ public final class TransactionExpiration {
             }
         }
         if (bytes > limits.maxIdBytes()) {
-            // A tenth is freed, so that the next search is not due at once.
+            // Evict down to 90% of the limit, so that the next search is not due at once.
             for (Transaction transaction : inOrderOfEviction(kept)) {
                 if (bytes <= limits.maxIdBytes() / 10 * 9) {
                     break;
@@ -143,8 +148,9 @@ public final class TransactionExpiration {
     }
 
     /**
-     * Flink uses a new id for each checkpoint, and repeats the last commits when it restores one. So the oldest ids of the
-     * longest series are evicted first, and a stopped job keeps its newest ids however many ids other jobs use.
+     * Flink uses a new id for each checkpoint, and repeats the last commits when it restores a checkpoint. So the
+     * oldest ids of the longest series are evicted first, and a stopped job keeps its newest ids however many ids other
+     * jobs use.
      */
     private static List<Transaction> inOrderOfEviction(List<Transaction> unused) {
         Comparator<Transaction> oldestFirst =
@@ -160,8 +166,9 @@ public final class TransactionExpiration {
     }
 
     /**
-     * Ids that differ only in numbers are one series, except that Flink's prefix stays as it is: {@code job-1} and
-     * {@code job-2} are two jobs. Ids whose last transaction was committed form a separate series.
+     * The key of an id's series. Ids that differ only in numbers form one series. In an id of Flink's form, only the
+     * subtask and checkpoint numbers are ignored, so {@code job-1} and {@code job-2} remain two series. Ids whose last
+     * transaction was committed form a separate series.
      */
     private static String series(Transaction transaction) {
         Matcher flink = SUBTASK_AND_CHECKPOINT.matcher(transaction.id());

@@ -36,8 +36,8 @@ import java.util.stream.Collectors;
  */
 public final class TransactionGate {
     /**
-     * How long a request waits for the replica to catch up, which usually takes milliseconds. A batch that is refused after
-     * this time was late, or its producer has to abort the transaction.
+     * How long a request waits for the replica to catch up, which usually takes milliseconds. If a batch is refused
+     * after this time, either it arrived after its transaction had ended, or its producer has to abort the transaction.
      */
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(5);
 
@@ -90,8 +90,8 @@ public final class TransactionGate {
     }
 
     /**
-     * The number of the producer's open transaction. Fails if there is none that includes the partition. The futures for one
-     * producer and partition complete in the order of the calls.
+     * The number of the producer's open transaction. Fails if there is none that includes the partition. The futures
+     * for one producer and partition complete in the order of the calls.
      */
     public CompletableFuture<Long> number(long producerId, short epoch, PartitionId partition) {
         Writer writer = new Writer(producerId, epoch, partition);
@@ -108,7 +108,7 @@ public final class TransactionGate {
                         : before.thenCompose(earlier -> waitFor(writer)))
                 .whenComplete((found, failure) -> {
                     if (failure == null) {
-                        number.complete(found); // Appends the batch before it returns.
+                        number.complete(found); // This runs the batch's append synchronously.
                     } else {
                         number.completeExceptionally(failure);
                     }
@@ -119,8 +119,8 @@ public final class TransactionGate {
     }
 
     /**
-     * Adds the partitions for which batches are waiting to the transaction. From version 2 of Kafka's transaction protocol
-     * on, producers leave this to the partition's leader (KIP-890).
+     * Adds the partitions for which batches are waiting to the transaction. From version 2 of Kafka's transaction
+     * protocol on, producers leave this to the partition's leader (KIP-890).
      */
     public void enlist(String transactionalId, long producerId, short epoch, Set<PartitionId> partitions) {
         resolveWaitingBatches(
@@ -133,7 +133,8 @@ public final class TransactionGate {
     }
 
     /**
-     * Refuses the waiting batches of a producer that adds partitions itself, unless it has added theirs (KIP-890).
+     * Verifies that a producer has added these partitions to its transaction itself, and refuses its waiting batches if
+     * it has not (KIP-890).
      *
      * @param catchUp completes when the replica has everything that was committed before the call
      */
@@ -150,7 +151,8 @@ public final class TransactionGate {
                             producerId,
                             epoch,
                             open -> open.partitions().containsAll(missing));
-            // Catching up costs the metadata group an entry, and the replica usually catches up without one.
+            // Wait briefly first: catchUp costs the metadata group a log entry, and the replica usually catches up by
+            // itself.
             return waitUntil(
                             () -> Optional.of(verdict.get()).filter(TransactionReply.Done.class::isInstance),
                             TYPICAL_LAG)
@@ -183,13 +185,14 @@ public final class TransactionGate {
     }
 
     /**
-     * Adds partitions or offsets to a transaction. First waits for the previous transaction to end, because some clients
-     * do not retry after CONCURRENT_TRANSACTIONS.
+     * Adds partitions or offsets to a transaction. First waits for the previous transaction to end, because some
+     * clients do not retry after CONCURRENT_TRANSACTIONS.
      *
      * @param coordinatorEpoch as in {@link TransactionCommands#send(TransactionChange, long)}
      */
     public CompletableFuture<TransactionReply> enlist(TransactionChange enlist, long coordinatorEpoch) {
-        // A replica that lacks the producer's epoch lags, unless that epoch was never assigned.
+        // If the replica has an older epoch than the producer, the replica probably lags. The wait is short, because
+        // the producer's epoch may never have been assigned.
         return waitWhile(
                         enlist.getId(),
                         before -> before.producerId() == enlist.getEnlist().getProducerId()
@@ -256,7 +259,10 @@ public final class TransactionGate {
                 .isPresent();
     }
 
-    /** In a produce response, UNKNOWN_PRODUCER would mean that the partition has lost the producer's state. */
+    /**
+     * Fails with the refusal, but replaces UNKNOWN_PRODUCER. In a produce response, that error would mean that the
+     * partition has lost the producer's state.
+     */
     private static CompletableFuture<Long> refused(TransactionReply.Refused refused) {
         Refusal refusal = refused.refusal();
         return new RequestException(

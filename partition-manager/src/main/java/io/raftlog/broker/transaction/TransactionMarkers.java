@@ -18,8 +18,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * Writes the markers of decided transactions to the partitions that this node leads, and reports them. It works from this
- * node's replica of the transactions, so no request is needed, and a new leader finds what its predecessor left undone.
+ * Writes the markers of decided transactions to the partitions that this node leads, and reports them to the metadata
+ * group. It works from this node's replica of the transactions, so no request is needed, and a new leader finds what
+ * its predecessor left undone.
  *
  * <p>Thread-safe.
  */
@@ -123,7 +124,9 @@ public final class TransactionMarkers {
                 });
     }
 
-    /** If the report is lost, the next pass finds the transaction unchanged, writes no second marker, and reports again. */
+    /**
+     * If the report is lost, the next pass finds the transaction unchanged, writes no second marker, and reports again.
+     */
     private void report(Marker marker) {
         commands.send(TransactionChanges.finished(
                         marker.id(),

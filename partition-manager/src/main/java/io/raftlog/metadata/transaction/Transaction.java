@@ -15,9 +15,10 @@ import java.util.function.Predicate;
  * @param previousEpoch the epoch that the current producer had before its last bump; -1 for none (KIP-360, KIP-890)
  * @param previousProducerId the id used before this one, whose epochs were exhausted; -1 for none
  * @param number the sequence number of the id's latest transaction
- * @param partitions with records of the transaction; once it is decided, those that still lack their marker
- * @param offsets whether it has committed offsets; once it is decided, whether these are not settled yet
- * @param startedAtMs when it began; -1 before the first
+ * @param partitions the partitions in the transaction; once it is decided, those that still lack their marker
+ * @param offsets whether the transaction includes consumer offsets; once it is decided, whether these still have to be
+ *     committed or discarded
+ * @param startedAtMs when the transaction began; -1 before the id's first transaction
  */
 public record Transaction(
         String id,
@@ -32,7 +33,7 @@ public record Transaction(
         boolean offsets,
         long startedAtMs,
         long changedAtMs) {
-    /** Names and meaning are Kafka's. */
+    /** The states of a transaction, with the same names and meanings as in Kafka. */
     public enum Phase {
         EMPTY,
         ONGOING,
@@ -41,12 +42,12 @@ public record Transaction(
         COMPLETE_COMMIT,
         COMPLETE_ABORT;
 
-        /** Decided, but not all markers are written. */
+        /** Whether the transaction is decided, but not all its markers are written. */
         public boolean ending() {
             return this == PREPARE_COMMIT || this == PREPARE_ABORT;
         }
 
-        /** Open, or not all markers are written. */
+        /** Whether the transaction is open, or not all its markers are written. */
         public boolean unfinished() {
             return this == ONGOING || ending();
         }
@@ -81,7 +82,9 @@ public record Transaction(
         return epoch >= Short.MAX_VALUE - 1;
     }
 
-    /** Whether the current producer had this identity before its last bump. It may not have received the new one yet. */
+    /**
+     * Whether the current producer had this identity before its last bump. It may not have received the new one yet.
+     */
     boolean isPreviousIdentity(long oldProducerId, short oldEpoch) {
         return previousEpoch != NO_EPOCH
                 && previousEpoch == oldEpoch

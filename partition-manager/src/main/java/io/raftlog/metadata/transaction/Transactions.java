@@ -28,7 +28,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All transactional ids of a cluster. A command is decided when it is applied, in the order of the Raft log: so nothing is ever pending, and every reply is final.
+ * All transactional ids of a cluster. A command is decided when it is applied, in the order of the Raft log: so nothing
+ * is ever pending, and every reply is final.
  *
  * <p>Changed by the apply thread of the metadata group alone; any thread may read.
  */
@@ -126,7 +127,7 @@ public final class Transactions {
         };
     }
 
-    /** A deleted topic gets no markers. */
+    /** Removes a deleted topic's partitions from all unfinished transactions, because they can get no markers. */
     public void topicDeleted(UUID topicId) {
         for (Transaction transaction : unfinished()) {
             if (transaction.partitions().stream()
@@ -244,7 +245,7 @@ public final class Transactions {
             ended = current.ended(end.getCommit(), end.getNowMs());
             put(ended);
         } else if (current.phase() != complete(end.getCommit())) {
-            // The request is a late duplicate, or the transaction has timed out. Kafka returns this error since
+            // The request is a late duplicate, or the transaction has timed out. Kafka returns the same error since
             // KAFKA-20785.
             return current.phase() == Phase.COMPLETE_COMMIT
                     ? invalidState(current, false)
@@ -253,7 +254,8 @@ public final class Transactions {
         if (ended.epoch() != Short.MAX_VALUE) {
             return new TransactionReply.Begun(ended.producerId(), ended.epoch());
         }
-        // The markers need the old producer id. The producer retries, and gets the new id once they are written.
+        // The epochs are exhausted, but the markers still need the old producer id. The producer retries, and gets the
+        // new id once the markers are written.
         return ended.phase().ending() ? concurrentTransaction(ended) : begun(ended.renewed(end.getNewProducerId()));
     }
 

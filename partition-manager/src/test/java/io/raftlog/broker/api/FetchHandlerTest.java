@@ -160,7 +160,7 @@ class FetchHandlerTest {
                 .isLessThan(500_000 + 401_000);
     }
 
-    /** Half a region of the nodes' heap: see server-jvm.options. */
+    /** Two MiB is half a G1 region of a node's heap; see server-jvm.options. */
     @Test
     void aPartitionReturnsLessThanTwoMebibytesAtATimeAndNoFetchWaitsForMore() {
         for (int batch = 0; batch < 4; batch++) {

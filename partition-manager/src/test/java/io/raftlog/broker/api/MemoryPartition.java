@@ -43,7 +43,7 @@ public final class MemoryPartition implements LocalPartition {
     boolean confirmsLeadership = true;
     /** The number of batches in each append call. */
     public final List<Integer> appends = new ArrayList<>();
-    /** Transactions that got a marker; the log has none. */
+    /** The transactions that were ended. Their markers are recorded here and not written to the log. */
     public final List<TransactionEnd> ended = new ArrayList<>();
     /** How often records were read, and how many results are not closed. */
     public final AtomicInteger reads = new AtomicInteger();

@@ -17,12 +17,12 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** A node starts with exactly those addresses that gRPC can connect to, under the same host name. */
+/** A node accepts an address if and only if gRPC can connect to it without changing its host name. */
 class DialableHostsProperties {
     private static final Map<String, String> JOINING_NODE =
             Map.of("cluster.id", "c", "node.id", "3", "data.dir", "d", "cluster.nodes", "1@127.0.0.1:9501");
 
-    /** Settings with an address to connect to, each on its own; %s is the address. */
+    /** The settings that contain an address to connect to. Each is tested on its own; %s stands for the address. */
     private static final Map<String, String> SETTINGS = Map.of(
             "listen", "%s",
             "advertised", "%s",

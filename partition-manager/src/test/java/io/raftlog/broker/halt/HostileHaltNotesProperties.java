@@ -87,7 +87,7 @@ class HostileHaltNotesProperties {
         return Garbled.of(Arbitraries.just(written));
     }
 
-    /** Also damaged notes with a correct checksum. */
+    /** The generated notes include damaged ones that have a correct checksum. */
     @Provide
     Arbitrary<byte[]> notes() throws IOException {
         Path at = Files.createTempDirectory("halted");

@@ -35,7 +35,7 @@ class ReplicaCapacityTest {
         assertThat(of(20_000, 32_768, 384 << 20).replicas()).isGreaterThanOrEqualTo(1_000);
     }
 
-    /** Linux ends such a file after the first read. */
+    /** Linux reports the end of a file in {@code /proc/sys} after the first read, however short that read was. */
     @Test
     @EnabledOnOs(OS.LINUX)
     void theWholeLimitOfTheKernelIsRead() {

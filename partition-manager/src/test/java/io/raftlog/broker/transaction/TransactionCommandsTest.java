@@ -22,7 +22,7 @@ class TransactionCommandsTest {
     private static final int MAX_QUEUED = 10_000;
     private static final int MAX_COMMANDS_PER_ENTRY = 1_000;
 
-    /** Completes proposals only explicitly. */
+    /** A metadata group whose proposals complete only when the test completes them. */
     private static final class SlowGroup implements MetadataGroup {
         private record Proposal(List<TransactionChange> changes, CompletableFuture<MetadataReply> reply) {}
 

@@ -94,7 +94,10 @@ class TransactionGateTest {
         assertThat(admitted).containsExactly(0, 1, 2);
     }
 
-    /** So does a producer of the first version of the protocol, whose epoch stays the same. Some of these do not retry. */
+    /**
+     * In version 1 of the transaction protocol, a producer keeps its epoch and may add partitions while the markers are
+     * still being written. Some of these producers do not retry, so the request must wait.
+     */
     @Test
     void partitionsAreAddedWhenTheTransactionBeforeHasEnded() {
         enlist(partition);

@@ -31,8 +31,8 @@ class KafkaTransactionOracleProperties {
     @Property(tries = 2_000)
     void stateTransitionsMatchKafkas(@ForAll long seed, @ForAll boolean v2) {
         Random random = new Random(seed);
-        // Some tries exhaust the epochs. With clients of protocol V2, Kafka then gives a new producer id
-        // earlier than we do: see LateCopiesProperties.
+        // Some tries exhaust the epochs, but only with protocol V1: with V2, Kafka assigns a new producer id earlier
+        // than raftlog does. LateCopiesProperties covers that case.
         short first = !v2 && random.nextInt(3) == 0 ? (short) (Short.MAX_VALUE - 1 - random.nextInt(6)) : 0;
         Transaction begun =
                 Transaction.ofNewProducer("t", 0, TIMEOUT_MS, 0).reinitialized(0, first, (short) -1, TIMEOUT_MS, 0);
@@ -62,13 +62,14 @@ class KafkaTransactionOracleProperties {
         TransactionReply.Begun producer = known.get(known.size() - 1 - age);
         Transaction now = ours.find("t").orElseThrow();
         PartitionId partition = new PartitionId(TOPIC, random.nextInt(3));
-        // Before the timeout, this is a late duplicate for the transaction before.
+        // If the current transaction has not timed out, this command is a late duplicate for the previous transaction.
         var timeOut =
                 TransactionChanges.timeOut("t", now.number() - (nowMs - now.startedAtMs() > TIMEOUT_MS ? 0 : 1), nowMs);
         return switch (random.nextInt(9)) {
             case 0 -> TransactionChanges.begin("t", TIMEOUT_MS, newId, -1, (short) -1, nowMs);
-            // While a transaction is open or ending, we refuse a fenced producer at once. Kafka makes it retry, and
-            // aborts its successor's transaction. Kafka fails if the epochs were exhausted by a timeout.
+            // Skip the cases that differ. While a transaction is open or ending, raftlog refuses a fenced producer at
+            // once, whereas Kafka makes it retry and aborts its successor's transaction. Kafka also fails if a timeout
+            // has exhausted the epochs.
             case 1 ->
                 now.phase().ending()
                                 || now.phase() == Transaction.Phase.ONGOING
@@ -118,7 +119,10 @@ class KafkaTransactionOracleProperties {
     /** Kafka's state class, driven as its coordinator does. */
     private static final class Kafka {
         private final TransactionMetadata state;
-        /** Kafka itself forgets it with the first transaction of the next one, unlike the epoch before the present one. */
+        /**
+         * Tracked here because Kafka forgets the previous producer id at the first transaction of the new id, although
+         * it keeps the previous epoch.
+         */
         private long previousProducerId = -1;
 
         Kafka(short epoch) {
@@ -191,7 +195,8 @@ class KafkaTransactionOracleProperties {
                     } catch (ProducerFencedException e) {
                         return "fenced";
                     } catch (IllegalStateException e) {
-                        // A fault of Kafka's: when the epochs are exhausted, it fails for all but the present producer.
+                        // This is a defect in Kafka: when the epochs are exhausted, it throws for all but the current
+                        // producer.
                         if ((short) begin.getEpoch() != state.lastProducerEpoch()) {
                             return "fenced";
                         }
@@ -265,8 +270,9 @@ class KafkaTransactionOracleProperties {
         }
 
         /**
-         * By the table in Kafka's coordinator, with two differences. A producer that was replaced is fenced at once: Kafka
-         * lets it abort, and continue until its successor has retried. A producer whose transaction has timed out is fenced when it commits, as in Kafka since KAFKA-20785.
+         * Follows the state table in Kafka's coordinator, with two differences. A producer that was replaced is fenced
+         * at once, whereas Kafka lets it abort and continue until its successor has retried. A producer whose
+         * transaction has timed out is fenced when it commits, as in Kafka since KAFKA-20785.
          */
         private Object end(EndTransaction end) {
             boolean retry = end.getEpoch() + 1 == state.producerEpoch() && end.getEpoch() == state.lastProducerEpoch();

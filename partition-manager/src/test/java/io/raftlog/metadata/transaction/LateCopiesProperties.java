@@ -15,8 +15,9 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * Each transaction has a producer epoch of its own: those of Kafka's client by KIP-890, those of group members since they
- * begin each with a new one. So a command of an earlier transaction has no effect on the current one, even when the epochs of a producer id are exhausted.
+ * Each transaction has its own producer epoch: Kafka's client gets one through KIP-890, and a group member begins each
+ * transaction with a new epoch. So a command of an earlier transaction has no effect on the current transaction, even
+ * when the epochs of a producer id are exhausted.
  */
 class LateCopiesProperties {
     private static final UUID TOPIC = new UUID(1, 0);

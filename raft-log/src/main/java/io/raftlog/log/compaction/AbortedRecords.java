@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Recognizes the batches of aborted transactions. No reader of committed records sees them, so compaction removes them,
- * and they replace no earlier record.
+ * Recognizes the batches of aborted transactions. Read-committed consumers never see their records, so compaction
+ * removes them and does not let them supersede earlier records with the same key.
  *
  * <p>Immutable.
  */
 final class AbortedRecords {
-    /** For each producer, the marker's offset by the first offset of the transaction. */
+    /** Maps a producer ID to its aborted transactions, each as first offset to marker offset. */
     private final Map<Long, TreeMap<Long, Long>> markers = new HashMap<>();
 
     AbortedRecords(Collection<AbortedTransaction> transactions) {

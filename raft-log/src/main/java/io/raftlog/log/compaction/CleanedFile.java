@@ -15,7 +15,8 @@ import java.util.List;
 
 /**
  * The log file that compaction writes. Adjacent batches that lost all their records become one empty batch that covers
- * their offsets. So every offset still lies in a batch, and missing data differs from compacted data.
+ * their offsets. So every offset still lies in a batch, and a gap in the offsets always means data loss, never
+ * compaction.
  *
  * <p>Confined to one thread.
  */
@@ -106,7 +107,8 @@ final class CleanedFile {
     }
 
     /**
-     * The segment, complete and durable except for its indexes and its final name.
+     * Finishes and forces the file, and returns it as a segment. The segment's indexes are not saved yet, and the file
+     * still has its temporary name.
      *
      * @param lastModifiedMs the modification time of the replaced files, or -1. Retention uses it for records without a
      *     timestamp

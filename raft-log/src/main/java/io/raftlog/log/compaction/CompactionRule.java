@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Confined to the compacting thread.
  *
- * @param keysEnd keys at or above this offset were not read, so everything there is kept
+ * @param keysEnd the offset at which the first pass stopped reading keys; all records from there on are kept
  * @param deleteHorizonMs the time until which tombstones are kept if this run is the first to read them
  */
 record CompactionRule(KeyOffsets keys, AbortedRecords aborted, long keysEnd, long nowMs, long deleteHorizonMs) {
     /**
-     * @param producers the producers with records in the transaction that is open at this point of the log; updated for
-     *     the next batch
+     * @param producers the producers whose transaction is open at this point of the log and still has records; this
+     *     method updates the set for the next batch
      */
     RecordBatchFilter.Filtered applyTo(RecordBatch batch, Set<Long> producers) {
         if (batch.isControl() && producers.remove(batch.producerId())) {

@@ -20,7 +20,7 @@ public final class KeyOffsets {
     /** Maximum load factor: above it, finding a free slot takes too long. */
     private static final double MAX_LOAD_FACTOR = 0.8;
 
-    // Three longs for each slot: two halves of the hash, and offset + 1. The last is 0 if the slot is free.
+    // Three longs for each slot: two halves of the hash, and offset + 1. The third long is 0 if the slot is free.
     private final long[] table;
     private final int slots;
     private final int capacity;

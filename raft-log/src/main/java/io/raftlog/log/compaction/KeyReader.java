@@ -58,7 +58,8 @@ record KeyReader(KeyOffsets keys, AbortedRecords aborted, BatchReader batches) {
             }
             return ALL;
         } catch (CorruptBatchException undecodable) {
-            // The CRC is valid, so the producer sent these bytes. The batch is kept and replaces no earlier record.
+            // The CRC is valid, so this is not disk damage: the producer sent an undecodable batch. The batch is kept,
+            // and its keys supersede no earlier record.
             return ALL;
         }
     }

@@ -45,8 +45,9 @@ public final class LogCleaner {
      * Compacts the sealed segments below an offset, or as many as the memory for keys allows.
      *
      * @param endOffset only segments that end at or below it are changed; at most the last stable offset
-     * @param nowMs tombstones due by then are dropped; the retention of new ones starts then
-     * @throws CleaningStoppedException if it ended early; segments replaced so far stay replaced
+     * @param nowMs the current time: tombstones whose delete horizon has passed are dropped, and the retention of newly
+     *     found tombstones starts now
+     * @throws CleaningStoppedException if the run ended early; segments replaced so far stay replaced
      * @throws CorruptLogException if a batch does not match its CRC: damaged batches are never rewritten
      */
     public CleaningResult clean(PartitionLog log, long endOffset, long deleteRetentionMs, long nowMs)
@@ -82,7 +83,7 @@ public final class LogCleaner {
                 cleaning.bytesAfter());
     }
 
-    /** The cursor's current batch. */
+    /** Reads the cursor's current batch, after waiting for the throttle, and checks its CRC. */
     private RecordBatch read(PartitionLog log, BatchCursor cursor) throws IOException {
         acquire(log, cursor.header().sizeInBytes());
         cursor.requireCrc();

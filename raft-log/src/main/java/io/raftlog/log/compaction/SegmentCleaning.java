@@ -32,7 +32,7 @@ final class SegmentCleaning {
     private final CompactionRule rule;
     private final BatchReader batches;
     private final WriteThrottle throttle;
-    /** Producers with records left in the transaction that is open where the last segment ends. */
+    /** The producers whose transaction is open at the end of the segments cleaned so far and still has records. */
     private Set<Long> inTransaction = new HashSet<>();
 
     private long earliestDeleteHorizonMs = CompactionProgress.NO_TOMBSTONE;
@@ -138,7 +138,7 @@ final class SegmentCleaning {
         try {
             return rule.applyTo(batch, producers);
         } catch (CorruptBatchException undecodable) {
-            // The CRC is valid, so the producer sent these bytes.
+            // The CRC is valid, so this is not disk damage: the producer sent an undecodable batch. Keep it unchanged.
             if (batch.isTransactional()) {
                 producers.add(batch.producerId());
             }

@@ -44,7 +44,10 @@ public final class ChecksummedFile {
         write(version, content);
     }
 
-    /** Like {@link #write(ByteBuffer)}, in the format of a given cluster level. */
+    /**
+     * Like {@link #write(ByteBuffer)}, but with the given format version, such as the one that the cluster level
+     * requires.
+     */
     public void write(int format, ByteBuffer content) throws IOException {
         Path directory = directory();
         Path temporary = Disk.temporary(path);

@@ -39,7 +39,7 @@ public final class LocalDisk implements Disk {
             createDirectories(parent);
             Files.createDirectories(directory);
         }
-        // Also for an existing directory: the process that created it may have been killed before the sync.
+        // Sync even if the directory existed: the process that created it may have been killed before its own sync.
         syncDirectory(parent);
     }
 

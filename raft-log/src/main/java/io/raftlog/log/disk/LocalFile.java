@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * plain positional reads and writes.
  *
  * <p>Data is copied through pooled direct buffers: the JDK would otherwise keep one direct buffer for each thread, as
- * large as its largest write. They also gather many small buffers into one write.
+ * large as its largest write. The pooled buffers also gather many small buffers into one write.
  */
 final class LocalFile implements DiskFile {
     private static final ExecutorService CALLER = new CallingThread();
@@ -38,7 +38,10 @@ final class LocalFile implements DiskFile {
     private final Path path;
     private final LongConsumer onForce;
     private final AsynchronousFileChannel channel;
-    /** Only a {@code FileChannel} can send without a copy. If an interrupt closes it, bytes are copied from then on. */
+    /**
+     * A second channel for zero-copy sends, which only a {@code FileChannel} supports. If an interrupt closes it, later
+     * sends copy the bytes.
+     */
     private volatile @Nullable FileChannel transferChannel;
 
     /** @param onForce as in {@link LocalDisk} */

@@ -27,7 +27,8 @@ final class FileTransfer {
 
     /**
      * Checks the next chunk; after this returns, its bytes may be written at its position. The first chunk may begin at
-     * 0 although bytes are held: the source's file differs, so the held bytes are discarded.
+     * 0 although part of the file was received earlier. That means the source's file differs, so the earlier bytes are
+     * discarded.
      */
     void accept(SeedChunk chunk) throws SeedRejectedException {
         if (complete) {

@@ -6,9 +6,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps entries of a Raft log from being purged while another node downloads the state before them. Without them it
- * could not continue from the Raft log afterwards, and would need another seed, indefinitely. A hold expires some time
- * after its last use: the other node needs time to start following, but may also be dead.
+ * Keeps entries of a Raft log from being purged while another node downloads the state before them. Without these
+ * entries that node could not catch up through the Raft log afterwards, and would need one seed after another. A hold
+ * expires some time after its last use: the other node needs time to start following, but may also be dead.
  *
  * <p>Thread-safe.
  */
@@ -33,7 +33,10 @@ public final class RaftLogHolds {
             lastUsedNanos = nanoTime.getAsLong();
         }
 
-        /** The seed is sent. The hold stays a little longer, until the receiver gets entries from the leader. */
+        /**
+         * Called when the transfer of the seed ends. The hold stays until it expires, which gives the receiver time to
+         * get the following entries from the leader.
+         */
         @Override
         public void close() {
             touch();

@@ -61,10 +61,11 @@ public final class ReplicaSeeding implements Closeable {
      * one: the download starts and retries in the background, and is abandoned when the calls stop.
      *
      * @param nodeIds nodes to download from, at least one. After a failure the next one is tried, because a node's
-     *     files may be damaged. If the list changes, an attempt in progress continues: below a checkpoint all replicas
-     *     are equal
+     *     files may be damaged. If the list changes, an attempt in progress continues: any node is a valid source,
+     *     because all replicas hold the same committed records
      * @param atLeastIndex the seed must include the Raft entries up to this one
-     * @return the last entry that the complete seed includes: {@link #install} may be called
+     * @return the last entry that the seed includes, once the seed is complete and {@link #install} may be called;
+     *     otherwise empty
      */
     public synchronized Optional<EntryPosition> ready(List<Integer> nodeIds, long atLeastIndex) {
         if (closed) {
@@ -158,8 +159,8 @@ public final class ReplicaSeeding implements Closeable {
     }
 
     /**
-     * Stops an attempt in progress; received files stay for the next one. Waits until the attempt has closed its files,
-     * since another one may use them next.
+     * Stops an attempt in progress; received files stay for the next attempt. Waits until the stopped attempt has
+     * closed its files, since the next attempt may use them.
      */
     @Override
     public void close() throws IOException {

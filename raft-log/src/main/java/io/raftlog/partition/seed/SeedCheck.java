@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
 
-/** The last check of received files, by code that knows their format, before they count as complete. */
+/** Validates the content of a downloaded seed before the seed is marked as complete. */
 @FunctionalInterface
 public interface SeedCheck {
     /**

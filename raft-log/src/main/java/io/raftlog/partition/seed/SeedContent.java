@@ -3,7 +3,7 @@ package io.raftlog.partition.seed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** The files of a seed; they match the manifest as long as they are read. */
+/** The files of a seed on the source node. They keep matching the manifest while they are being read. */
 interface SeedContent {
     SeedManifest manifest();
 

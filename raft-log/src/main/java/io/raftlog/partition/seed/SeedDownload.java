@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 
 /**
- * One attempt to download a seed. Received files stay in the directory however it ends, and the next attempt continues
- * from them. The directory is complete only with a {@link SeedMarker}.
+ * One attempt to download a seed. If the attempt is interrupted, the received files stay in the directory and the next
+ * attempt continues from them. The seed counts as complete only once the directory has a {@link SeedMarker}.
  *
  * <p>Confined to one thread.
  */
@@ -139,7 +139,7 @@ final class SeedDownload {
             done = true;
         } finally {
             if (!done) {
-                // After a failed write or force the next force could succeed without the data being on disk.
+                // Delete the file: after a failed force, a later force could succeed without the data being on disk.
                 disk.delete(path);
             }
         }

@@ -11,7 +11,8 @@ import java.util.Optional;
 
 /**
  * Marks a directory as a complete seed, received and on disk, up to a Raft entry. The file stays after the
- * installation. It then also says that this replica's Raft log may end before that entry or begin after it.
+ * installation. Its presence then tells recovery that this replica's Raft log may end before that entry or begin after
+ * it.
  *
  * <p>Its content is the entry's term, 8 bytes, and index, 8 bytes.
  */
@@ -44,7 +45,7 @@ public final class SeedMarker {
         disk.syncDirectory(directory);
     }
 
-    /** Empty if there is none. */
+    /** The last Raft entry that the seed includes; empty if the directory has no marker. */
     public static Optional<EntryPosition> read(Disk disk, Path directory) throws IOException {
         Optional<ByteBuffer> content = in(disk, directory).read();
         if (content.isEmpty()) {

@@ -22,8 +22,8 @@ public final class SeedOffer implements SeedContent, Closeable {
 
     /**
      * @param checkpoint content of the checkpoint file
-     * @param log up to the checkpoint's offset; closed with this
-     * @param hold on the Raft entries after {@code position}; closed with this
+     * @param log the segments up to the checkpoint's offset; closed when the offer is closed
+     * @param hold keeps the Raft entries after {@code position} from being purged; closed when the offer is closed
      */
     public SeedOffer(EntryPosition position, long endOffset, byte[] checkpoint, PinnedLog log, RaftLogHolds.Hold hold) {
         List<SeedFile> files = new ArrayList<>();

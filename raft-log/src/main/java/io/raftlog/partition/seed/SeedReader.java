@@ -11,7 +11,7 @@ import java.util.zip.CRC32C;
  * <p>Confined to one thread.
  */
 public final class SeedReader {
-    /** Small enough not to need special treatment by the garbage collector. */
+    /** The size of a chunk, small enough that the garbage collector does not treat its buffer as a humongous object. */
     private static final int CHUNK_BYTES = 256 << 10;
 
     private final SeedContent content;
@@ -33,7 +33,7 @@ public final class SeedReader {
     /**
      * Starts to read a file: after its first {@code heldBytes} if they have this CRC, otherwise from its beginning.
      *
-     * @throws SeedRejectedException if there is no such file, or it is shorter
+     * @throws SeedRejectedException if there is no such file, or it is shorter than {@code heldBytes}
      */
     public void begin(String name, long heldBytes, int heldCrc) throws IOException {
         index = indexOf(name);

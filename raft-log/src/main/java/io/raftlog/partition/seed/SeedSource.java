@@ -14,7 +14,7 @@ public interface SeedSource {
      * Requests a replica's files from a node. Blocks.
      *
      * @param atLeastIndex the checkpoint must include the Raft entries up to this one
-     * @throws SeedUnavailableException if the node has none, or is busy
+     * @throws SeedUnavailableException if the node has no such checkpoint, or is busy
      */
     Session open(int nodeId, UUID groupId, long atLeastIndex) throws IOException;
 
@@ -29,7 +29,8 @@ public interface SeedSource {
          * Requests a file; {@link #next} returns its chunks.
          *
          * @param heldBytes how much of it was received earlier
-         * @param heldCrc CRC-32C of these bytes. If they differ from the source's, it sends the file from the beginning
+         * @param heldCrc CRC-32C of these bytes. If they differ from the source's bytes, the source sends the file from
+         *     the beginning
          */
         void request(String name, long heldBytes, int heldCrc) throws IOException;
 

@@ -38,7 +38,7 @@ public final class GroupCheckpoints {
 
     private volatile TermIndex last = TermIndex.INITIAL_VALUE;
     private long lastAttemptNanos;
-    /** How long after the last checkpoint the next is taken if the state machine waits for a purge. */
+    /** The delay between checkpoints while the state machine waits for a purge; it doubles if nothing is purged. */
     private long retryNanos;
 
     private volatile boolean notified;
@@ -76,7 +76,7 @@ public final class GroupCheckpoints {
         return restored;
     }
 
-    /** The state machine was replaced by a seed: restarts from its last entry. */
+    /** Continues from the last entry of a seed that has just replaced the state machine's state. */
     public synchronized TermIndex seedInstalled() {
         EntryPosition position = machine.restored().orElseThrow();
         bytesSinceCheckpoint.set(0);

@@ -8,18 +8,18 @@ final class PurgePlan {
     /**
      * A closed file.
      *
-     * @param last index of its last entry, inclusive
+     * @param last the index of the file's last entry
      */
     record Segment(long first, long last, long bytes) {}
 
     private PurgePlan() {}
 
     /**
-     * @param closed oldest first
-     * @param checkpoint last entry included in the durable checkpoint; later ones are never purged
-     * @param neededFrom first entry that a member may still have to be sent or compared with. It and later ones are
-     *     kept, as long as they are no larger than the allowance
-     * @param lagBytes the allowance
+     * @param closed the closed files, oldest first
+     * @param checkpoint the last entry included in the durable checkpoint; later entries are never purged
+     * @param neededFrom the first entry that a member may still need, to be sent or for Raft's consistency check.
+     *     Entries from there on are kept as far as they fit into {@code lagBytes}
+     * @param lagBytes the most bytes that are kept for lagging members
      * @return last entry to purge, inclusive; empty if there is none
      */
     static OptionalLong upTo(List<Segment> closed, long checkpoint, long neededFrom, long lagBytes) {

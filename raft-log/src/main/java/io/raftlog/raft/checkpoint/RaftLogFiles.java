@@ -29,7 +29,7 @@ final class RaftLogFiles {
         this.directory = directory;
     }
 
-    /** Oldest first. */
+    /** The closed files, oldest first. */
     List<PurgePlan.Segment> closed() throws IOException {
         var segments = new ArrayList<PurgePlan.Segment>();
         for (String name : disk.list(directory)) {
@@ -41,7 +41,7 @@ final class RaftLogFiles {
                             Long.parseLong(closed.group(2)),
                             Files.size(directory.resolve(name))));
                 } catch (NoSuchFileException gone) {
-                    // It was purged, or truncated and renamed, meanwhile.
+                    // The file was purged, or truncated and renamed, after the directory was listed.
                 }
             }
         }

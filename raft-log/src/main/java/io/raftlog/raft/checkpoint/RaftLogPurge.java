@@ -63,7 +63,7 @@ final class RaftLogPurge {
         if (upTo.isEmpty()) {
             return false;
         }
-        // A purged entry may name the group's members. Ratis keeps them in a file, but does not sync its rename.
+        // A purged entry may hold the group's configuration. Ratis copies that to a file, but does not sync the rename.
         files.sync();
         try {
             log.purge(upTo.getAsLong()).get(PURGE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
@@ -99,7 +99,7 @@ final class RaftLogPurge {
 
     /**
      * The last entry that is no longer kept for lagging members, because its data has been due for deletion for a whole
-     * interval. During that interval slow members still get it.
+     * checkpoint interval. The interval gives slow members time to fetch the entry.
      */
     private long abandonedThrough(List<PurgePlan.Segment> closed, long purgeable, RaftLog log, long nowNanos) {
         long obsolete = machine.awaitsPurge() ? obsoleteThrough(closed, purgeable, log) : NONE;

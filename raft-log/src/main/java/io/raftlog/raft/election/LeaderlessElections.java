@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>After a start with few groups Ratis tries one quick election in each. If that fails, because of a split vote or a
  * voter that was not ready, Ratis waits for the full election timeout. That timeout exists to detect a dead leader, and
- * here there is none. So this class retries sooner, with a randomized backoff that avoids split votes (Raft §5.2). It
- * grows with each attempt, since an election may be slow, or a majority may be down for long.
+ * here there is none. So this class retries sooner, with a randomized backoff that avoids split votes (Raft §5.2). The
+ * backoff grows with each attempt, since an election may be slow, or a majority may be down for long.
  *
  * <p>After a start of all nodes, all groups have no leader. A thousand elections at once would all time out, and be
  * repeated forever, so their concurrency is limited.
@@ -27,18 +27,21 @@ import org.jspecify.annotations.Nullable;
 public final class LeaderlessElections {
     private static final long MIN_BACKOFF_MS = 200;
     private static final long MAX_BACKOFF_MS = 500;
-    /** The largest backoff is thus 3 to 8 s. */
+    /** Limits how often the backoff doubles, so the largest backoff is 3 to 8 s. */
     private static final int MAX_DOUBLINGS = 4;
     /** This many concurrent elections per node finish before their timeout, even if three nodes share two cores. */
     public static final int MAX_CONCURRENT_ELECTIONS = 16;
     /** An election that takes longer may lack a majority, so it no longer counts towards the concurrency limit. */
     private static final long SLOT_TIMEOUT_MS = 2_000;
-    /** The delay after a start. By then Ratis has made its own first attempt. */
+    /** The delay before the first attempt after a group is opened. By then Ratis has made its own first attempt. */
     private static final long START_DELAY_MS = 500;
-    /** The delay after a group is created, which lets the other members open it. They wait at least 200 ms longer. */
+    /**
+     * The delay before the intended leader of a new group starts an election, so that the other members can open the
+     * group. They wait at least 200 ms longer before they start an election themselves.
+     */
     static final long CREATION_DELAY_MS = 100;
 
-    /** How long the other members of a new group leave the election to its intended leader, which may be slow to open it. */
+    /** How long the other members of a new group wait for its intended leader, which may be slow to open the group. */
     static final long YIELD_MS = 5_000;
 
     private final RandomGenerator random;
@@ -62,7 +65,7 @@ public final class LeaderlessElections {
             yields = false;
         }
 
-        /** Until a leader is known, an attempt counts as one that failed. */
+        /** Records an attempt, which counts as failed until a leader is known. */
         void failed(long nextBackoffMs, double nextTieBreaker) {
             tries++;
             backoffMs = nextBackoffMs;
@@ -88,8 +91,8 @@ public final class LeaderlessElections {
     }
 
     /**
-     * This node is the intended leader of a new group: another one would only hand leadership over to it. Call this
-     * once the group is open here.
+     * Makes this node start the first election of a new group, because it is the intended leader: any other winner
+     * would only have to transfer leadership to it. Call this once the group is open here.
      */
     void leadFirst(UUID group) {
         Attempts attempt = new Attempts();
@@ -98,7 +101,10 @@ public final class LeaderlessElections {
         attempts.put(group, attempt);
     }
 
-    /** Another node is the intended leader of a new group, and it runs. Call this once the group is open here. */
+    /**
+     * Delays this node's first election in a new group whose intended leader is another running node. Call this once
+     * the group is open here.
+     */
     void yieldFirst(UUID group) {
         Attempts attempt = firstAttempt();
         attempt.backoffMs += YIELD_MS;

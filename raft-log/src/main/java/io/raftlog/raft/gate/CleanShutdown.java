@@ -37,7 +37,7 @@ final class CleanShutdown {
     /**
      * State of a group's closed Raft log.
      *
-     * @param last none if the log was empty
+     * @param last the log's last entry; {@code NONE} if the log was empty
      * @param votesCrc see {@link VoteFiles#crc}
      */
     record GroupState(EntryPosition last, int votesCrc) {}
@@ -48,7 +48,7 @@ final class CleanShutdown {
         this.file = new ChecksummedFile(disk, raftDirectory.resolve(FILE), MAGIC, VERSION);
     }
 
-    /** Durable when this returns. */
+    /** Writes the file and makes it durable. */
     void write(Map<UUID, GroupState> groups) throws IOException {
         var content = ByteBuffer.allocate(groups.size() * GROUP_BYTES);
         groups.forEach((group, state) -> content.putLong(group.getMostSignificantBits())

@@ -17,8 +17,8 @@ import java.util.Objects;
 
 /**
  * A lower bound of a replica's Raft log: an entry that is committed and on this replica's disk. Ratis commits here only
- * what it has flushed here, and committed entries are never truncated, so the mark only rises. An old value is therefore
- * still true, and a write needs no fsync to be safe. The mark is forced only to be recent after a power cut.
+ * what it has flushed here, and committed entries are never truncated, so the mark only rises. An old value is
+ * therefore still true, and a write needs no fsync to be safe. The mark is forced only to be recent after a power cut.
  *
  * <p>Two slots, 512 bytes apart, are written in turn, so that a torn write leaves the previous value:
  *
@@ -45,7 +45,7 @@ public final class DurableMark implements AutoCloseable {
     private DiskFile file;
 
     private volatile EntryPosition latest;
-    /** Guarded by this, as are the next two. */
+    /** Guarded by this, as are {@link #sequence} and {@link #closed}. */
     private EntryPosition written;
 
     private long sequence;
@@ -78,8 +78,8 @@ public final class DurableMark implements AutoCloseable {
     }
 
     /**
-     * Opens the mark in an existing directory. If there is none that can be read, a new one starts before the first
-     * entry.
+     * Opens the mark in an existing directory. If the mark is missing or unreadable, creates a new mark at
+     * {@link EntryPosition#NONE}.
      */
     static DurableMark open(Disk disk, Path directory) throws IOException {
         Path path = directory.resolve(FILE);
@@ -153,8 +153,8 @@ public final class DurableMark implements AutoCloseable {
     }
 
     /**
-     * Writes the mark durably to a directory that has replaced the old one, and whose checkpoint ends with the given
-     * entry. An earlier crash leaves no mark; the start gate then relies on the checkpoint and the Raft log.
+     * Writes the mark durably after its directory was replaced by a directory whose checkpoint ends with the given
+     * entry. A crash before this call leaves no mark; the start gate then relies on the checkpoint and the Raft log.
      */
     public void directoryReplaced(EntryPosition checkpoint) throws IOException {
         synchronized (forceLock) {

@@ -10,6 +10,6 @@ sealed interface DurableMarkContent {
     /** The mark exists, but cannot be read. */
     record Unreadable(String why) implements DurableMarkContent {}
 
-    /** @param entry committed, and on this replica's disk */
+    /** @param entry an entry that is committed and on this replica's disk */
     record At(EntryPosition entry) implements DurableMarkContent {}
 }

@@ -30,7 +30,7 @@ final class GateDecision {
     /**
      * An entry that the log must have.
      *
-     * @param by the record that says so
+     * @param by the source of the claim, for messages: the durable mark or the clean shutdown
      */
     private record Claim(String by, EntryPosition entry) {}
 
@@ -139,7 +139,7 @@ final class GateDecision {
     }
 
     /**
-     * The checkpoint came with a seed that reaches at least as far as the old Raft log, which a crash left in place.
+     * Whether the checkpoint came from a seed that covers the whole Raft log. A crash has then left the old log behind.
      */
     private boolean superseded() {
         return lowerBounds.restored().seeded() && scan.last().index() <= base.index();
@@ -185,7 +185,7 @@ final class GateDecision {
         return steps.isEmpty() ? new Open() : new OpenAfterRepair(steps, String.join("; ", descriptions));
     }
 
-    /** Ratis cannot append to a log that ends before its snapshot, and none of its entries are needed. */
+    /** Deletes a log that ends before the checkpoint: Ratis cannot append to it, and none of its entries are needed. */
     private void discardLog(List<RepairStep> steps, List<String> descriptions) {
         scan.purged().forEach(file -> steps.add(new Delete(file)));
         scan.segments().forEach(segment -> steps.add(new Delete(segment.file())));
@@ -210,7 +210,7 @@ final class GateDecision {
         });
     }
 
-    /** Cuts from the end, so that a crash in between leaves a log with a torn tail again. */
+    /** Removes the torn tail, last file first, so that a crash during the repair again leaves only a torn tail. */
     private void cut(SegmentScan torn, List<RepairStep> steps) {
         for (int i = scan.beyond().size() - 1; i >= 0; i--) {
             steps.add(new Delete(scan.beyond().get(i)));

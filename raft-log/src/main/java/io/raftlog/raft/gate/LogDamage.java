@@ -7,7 +7,7 @@ import java.nio.file.Path;
  *
  * <p>Immutable.
  *
- * @param position in the file; everything before it is valid
+ * @param position the byte position in the file; everything before it is valid
  * @param what a description of the damage
  */
 record LogDamage(Path file, long position, String what) {

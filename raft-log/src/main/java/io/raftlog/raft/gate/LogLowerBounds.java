@@ -10,9 +10,9 @@ import java.util.Optional;
  *
  * <p>Immutable.
  *
- * @param restored entries that the Raft log need not have
+ * @param restored the state machine's restored state; the Raft log need not have the entries that it includes
  * @param cleanShutdown the end of the log when the node was last stopped, if it was stopped cleanly
- * @param votes the backup of its vote
+ * @param votes the backup of the replica's vote
  * @param history what the cluster's metadata says about this replica
  */
 record LogLowerBounds(

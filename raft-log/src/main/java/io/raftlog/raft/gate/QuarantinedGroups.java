@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The Raft logs that must not be opened. Ratis opens every directory next to its own whose name is a group's id, so these
- * are moved one level down, each with the reason in a file.
+ * The Raft logs that must not be opened. Ratis opens every subdirectory of its storage directory whose name is a group
+ * id, so these logs are moved one level down, each with a file that gives the reason.
  *
  * <pre>
  * raft/UUID/               a group's Raft log

@@ -14,12 +14,12 @@ import java.util.TreeMap;
  *
  * <p>Immutable.
  *
- * @param directory the one with the segment files
+ * @param directory the directory with the segment files
  * @param votes Ratis' files with term, vote and members
- * @param segments in order, up to the damaged one; without empty ones
- * @param last the last entry before the damage, or of all
+ * @param segments the non-empty segments in order, up to and including the first damaged one
+ * @param last the last valid entry before any damage
  * @param terms the first index of each term, mapped to the term
- * @param damage the first one
+ * @param damage the first damage; empty if the log is intact
  * @param beyond segment files after the damage
  * @param purged segment files left over from an interrupted purge; the checkpoint includes their entries
  * @param emptySegments whether there are segment files without entries
@@ -42,7 +42,7 @@ record RaftLogScan(
         purged = List.copyOf(purged);
     }
 
-    /** Whether the directory has nothing that Ratis would not create by itself. */
+    /** Whether the directory has no vote files and no segments, as for a new replica. */
     boolean blank() {
         return votes.absent() && segments.isEmpty() && !emptySegments;
     }

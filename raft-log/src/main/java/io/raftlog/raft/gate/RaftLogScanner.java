@@ -41,8 +41,9 @@ final class RaftLogScanner {
     }
 
     /**
-     * @param groupDirectory named by the group's id; it need not exist
-     * @param checkpoint last entry that the Raft log need not have; none if it must have all
+     * @param groupDirectory the directory named after the group's id; it need not exist
+     * @param checkpoint the last entry of the checkpoint, up to which the Raft log may lack entries; {@code NONE} if
+     *     the log must have all entries
      */
     static RaftLogScan scan(Path groupDirectory, EntryPosition checkpoint, EntryCheck check) throws IOException {
         return new RaftLogScanner(VoteFiles.current(groupDirectory), checkpoint.index(), check).scan();
@@ -103,7 +104,7 @@ final class RaftLogScanner {
         }
     }
 
-    /** Ratis purges from the newest segment to the oldest. A crash in between leaves old segments before a gap. */
+    /** Sets aside the segments before a gap, which an interrupted purge left: Ratis deletes from newest to oldest. */
     private void forgetPurged() {
         segments.forEach(segment -> purged.add(segment.file()));
         segments.clear();

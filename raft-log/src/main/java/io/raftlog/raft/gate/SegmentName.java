@@ -25,7 +25,7 @@ record SegmentName(long first, OptionalLong last) implements Comparable<SegmentN
     private static final Comparator<SegmentName> ORDER =
             Comparator.comparingLong(SegmentName::first).thenComparingLong(name -> name.last.orElse(-1));
 
-    /** Empty for other files. */
+    /** Parses a file name; empty if it is not the name of a segment. */
     static Optional<SegmentName> of(String fileName) {
         Matcher closed = CLOSED.matcher(fileName);
         if (closed.matches()) {

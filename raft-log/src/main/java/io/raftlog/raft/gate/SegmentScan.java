@@ -9,7 +9,7 @@ import java.util.Optional;
  *
  * <p>Immutable.
  *
- * @param last last valid entry; none if there is none
- * @param goodBytes position after that entry
+ * @param last the last valid entry; {@code NONE} if there is none
+ * @param goodBytes the byte position after that entry
  */
 record SegmentScan(SegmentName name, Path file, EntryPosition last, long goodBytes, Optional<LogDamage> damage) {}

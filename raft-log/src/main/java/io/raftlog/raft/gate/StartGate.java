@@ -40,7 +40,7 @@ public final class StartGate implements AutoCloseable {
     public static final int MAX_ENTRY_BYTES = 2 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(StartGate.class);
-    /** The segments that may have been written since the last fsync: the newest, and the one before it. */
+    /** The number of segments that may have writes without an fsync: the newest segment and its predecessor. */
     private static final int UNFORCED_SEGMENTS = 2;
 
     private final Disk disk;
@@ -69,7 +69,7 @@ public final class StartGate implements AutoCloseable {
     }
 
     /**
-     * @param raftDirectory has the Raft logs of all groups, a folder each
+     * @param raftDirectory the directory with the Raft logs of all groups, one subdirectory each
      * @param markFailed called when a durable mark cannot be written
      */
     public static StartGate open(Disk disk, Path raftDirectory, Consumer<IOException> markFailed) throws IOException {
@@ -96,8 +96,8 @@ public final class StartGate implements AutoCloseable {
     /**
      * Checks a group before it is opened; repairs or quarantines its Raft log.
      *
-     * @param restored what the state machine has without the Raft log
-     * @param files empty if the state machine has none; the mark is then stored with the Raft log, and lost with it
+     * @param restored the state that the state machine has restored from its own files
+     * @param files the state machine's files. If it has none, the mark is stored with the Raft log, and lost with it
      * @return the mark that the opened group must advance and close; empty if the group must not be opened
      */
     public Optional<DurableMark> admit(
@@ -176,8 +176,8 @@ public final class StartGate implements AutoCloseable {
     }
 
     /**
-     * Ratis assumes that everything in the files is flushed, but after a process was killed it may only be in the page
-     * cache.
+     * Forces the newest segments to disk. Ratis assumes that everything in the files is flushed, but after a process
+     * was killed the last writes may only be in the page cache.
      */
     private void force(RaftLogScan scan) throws IOException {
         if (!Files.isDirectory(scan.directory())) {
@@ -186,7 +186,7 @@ public final class StartGate implements AutoCloseable {
         List<SegmentScan> segments = scan.segments();
         for (SegmentScan segment :
                 segments.subList(Math.max(0, segments.size() - UNFORCED_SEGMENTS), segments.size())) {
-            // The repair has already forced, renamed or deleted the others.
+            // A segment that is missing here was deleted, or forced and renamed, by the repair.
             if (Files.exists(segment.file())) {
                 try (DiskFile file = disk.open(segment.file())) {
                     file.force();

@@ -14,24 +14,24 @@ import java.util.Optional;
  * Repairs Ratis' files with the vote and the members of a group from their backup, if one is damaged or missing.
  *
  * <p>Restoring a vote is safe because every vote that left this node is in the backup. If entries have a later term
- * than the backup, this replica has sent no vote in that term; it continues there without one. It may forget a term
- * that it only learned from another node, but Raft's safety depends on votes and entries alone. Members are safe too:
- * those that Ratis has written to its file are in the backup, and later ones are in the Raft log, which Ratis reads
- * afterwards.
+ * than the backup, this replica has sent no vote in that term, and continues in that term without a vote. The replica
+ * may forget a term that it only learned from another node, but Raft's safety depends on votes and entries alone.
+ * Restoring the members is safe too: the configuration that Ratis has written to its file is in the backup, and later
+ * configurations are in the Raft log, which Ratis reads afterwards.
  *
  * <p>Without a valid backup even an undamaged vote cannot be trusted, because Ratis may write two different votes in a
  * term. The replica then continues in the next term, in which it has not voted.
  *
- * <p>A vote with an older term than the backup is not repaired: the newer one was durable, so the whole disk may have
- * been reset to an older state.
+ * <p>A vote file with an older term than the backup is not repaired: the newer vote had been durable in that file, so
+ * the whole disk may have been reset to an older state.
  *
  * <p>Immutable. Does no I/O.
  *
  * @param problem why the files cannot be repaired or trusted
- * @param vote the restored one; empty if the one in the file is used
+ * @param vote the vote restored from the backup; empty if none is restored
  * @param restoresFile whether a damaged or missing file is restored, which explains a change since the clean shutdown
  * @param steps the repairs
- * @param what the same, for the node's log
+ * @param what descriptions of the repairs, for the node's log
  */
 record VoteRepair(
         Optional<String> problem,
@@ -55,7 +55,7 @@ record VoteRepair(
         return new VoteRepair(problem, Optional.empty(), false, List.of(), List.of());
     }
 
-    /** @param why why the backup is not valid */
+    /** @param why the reason why the backup is not valid */
     private static VoteRepair withoutBackup(Optional<String> lost, String why, RaftLogScan scan) {
         if (lost.isPresent() || scan.votes().absent()) {
             return none(lost.map(what -> what + "; it cannot be restored: " + why));
@@ -116,7 +116,10 @@ record VoteRepair(
                 : scan.votes().voteProblem();
     }
 
-    /** A different vote in the same term: Ratis may write one, but it was never sent. See {@link VoteBackup}. */
+    /**
+     * Describes the conflict if the vote file contradicts the backup. Ratis may write a second vote in a term, but that
+     * vote is never sent; see {@link VoteBackup}.
+     */
     private static Optional<String> otherVote(RaftLogScan scan, Vote saved) {
         VoteFiles files = scan.votes();
         return files.voteProblem().isEmpty() && !files.absent() && saved.isForgottenBy(files.vote())

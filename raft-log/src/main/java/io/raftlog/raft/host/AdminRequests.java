@@ -62,7 +62,7 @@ final class AdminRequests {
         }
     }
 
-    /** @param successor null to let the others elect one */
+    /** @param successor the new leader; null to step down and let the other members elect a leader */
     CompletableFuture<RaftClientReply> transferLeadership(
             UUID groupId, @Nullable RaftPeerId successor, Duration timeout) {
         try {

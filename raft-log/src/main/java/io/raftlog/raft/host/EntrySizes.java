@@ -9,9 +9,9 @@ import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.RaftServerConfigKeys;
 
 /**
- * Checks size limits that depend on each other: a command with its data must fit into an entry, an entry into what is
- * read from disk and sent to a follower, and that into a frame. If one limit were too small, an entry could enter the
- * Raft log that no follower can ever receive. Checked before anything is opened.
+ * Checks size limits that depend on each other: a command with its data must fit into an entry, an entry into a request
+ * to a follower, and that request into a frame. If one limit were too small, an entry could enter the Raft log that no
+ * follower can ever receive. The limits are checked before anything is opened.
  */
 final class EntrySizes {
     /** Room for the header of a request with entries, and a few bytes for each entry. */
@@ -35,7 +35,7 @@ final class EntrySizes {
                 RaftServerConfigKeys.Write.byteLimit(properties).getSize());
     }
 
-    /** The same for the proposals of one state machine. */
+    /** Checks that the largest proposal of this state machine fits into an entry. */
     static void check(ReplicatedStateMachine machine, RaftProperties properties) {
         long data = machine instanceof LogBackedStateMachine logBacked ? logBacked.maxDataBytes() : 0;
         fits(

@@ -65,8 +65,8 @@ final class GroupLifecycle {
             return;
         }
         if (isHosted(groupId)) {
-            // The replica is open without members, or closed itself because it was no longer a member. Reopen it; its
-            // votes are kept.
+            // The replica is open without members, or closed itself because it was no longer a member. Reopen the
+            // replica, keeping its votes.
             close(groupId, /* deleteLog= */ false);
             closes.cancelExpectation(groupId);
         }
@@ -86,7 +86,7 @@ final class GroupLifecycle {
         }
     }
 
-    /** Closes a group and deletes its Raft log, even if it is quarantined. Does nothing for other groups. */
+    /** Closes a group and deletes its Raft log, even if it is quarantined. Does nothing for an unknown group. */
     void remove(UUID groupId) throws IOException {
         if (isHosted(groupId)) {
             close(groupId, /* deleteLog= */ true);
@@ -147,7 +147,7 @@ final class GroupLifecycle {
         });
     }
 
-    /** The running groups that know their members. A replica that stopped before its first entry does not. */
+    /** The running groups that know their members. A replica that stopped before its first entry does not know them. */
     Set<UUID> openGroups() {
         return divisions()
                 .filter(GroupLifecycle::isOpen)

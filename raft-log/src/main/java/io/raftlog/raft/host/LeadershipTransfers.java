@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 final class LeadershipTransfers {
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfers.class);
-    /** As the target of a transfer: the leader steps down and the others elect. */
+    /** The transfer target that makes the leader step down, so that the other members elect a new leader. */
     private static final @Nullable RaftPeerId ANY_MEMBER = null;
 
     private static final List<String> STUCK_RESULTS = List.of(
@@ -62,8 +62,8 @@ final class LeadershipTransfers {
     }
 
     /**
-     * Whether a transfer failed in a way that Ratis 3.3.0 does not clean up after. It then still regards the transfer
-     * as pending, rejects every proposal, and fails every further transfer. Only stepping down ends that.
+     * Whether a transfer failed in a way that Ratis 3.3.0 does not clean up after. Ratis then still regards the
+     * transfer as pending, and rejects every proposal and every further transfer until the leader steps down.
      */
     private static boolean isStuck(RaftClientReply reply) {
         String reason = String.valueOf(reply.getException());

@@ -62,11 +62,11 @@ public final class RaftHost implements AutoCloseable {
     private static final Duration STEP_DOWN_TIMEOUT = Duration.ofSeconds(1);
 
     /**
-     * @param directory has the Raft logs of all groups, a folder each
+     * @param directory the directory with the Raft logs of all groups, one subdirectory each
      * @param bind address on which this node's Raft port listens
-     * @param routes maps the addresses of other nodes to those to connect to
-     * @param electionTimeout a follower that receives nothing from a leader starts an election after this time at the
-     *     earliest, and after two thirds more at the latest. A leader that reaches no majority for this long steps down
+     * @param routes maps another node's address to the address that this node connects to
+     * @param electionTimeout a follower that receives nothing from a leader starts an election after 1 to 5/3 times
+     *     this duration. A leader that reaches no majority for this long steps down
      * @param clusterLevel the current level, see {@link RaftGroupHandle#clusterLevel}
      */
     public record Config(
@@ -143,7 +143,7 @@ public final class RaftHost implements AutoCloseable {
                                 opening,
                                 newReplicas)
                         .asParameters())
-                // The default deletes existing data.
+                // Ratis' default startup option would delete existing data.
                 .setOption(StartupOption.RECOVER)
                 .setStateMachineRegistry(machines::of)
                 .build();
@@ -166,7 +166,7 @@ public final class RaftHost implements AutoCloseable {
      */
     public static RaftHost start(Config config, Function<UUID, ReplicatedStateMachine> machines) throws IOException {
         var gate = GatedGroups.open(config, machines);
-        int groups = gate.admitted(); // Count them now, because Ratis starts taking them while the server is built.
+        int groups = gate.admitted(); // Count now: building the server already takes groups from the gate.
         RaftHost host;
         try {
             host = new RaftHost(config, gate);
@@ -213,8 +213,8 @@ public final class RaftHost implements AutoCloseable {
      * Opens a group on this node, if it is not open yet. Each member must do so, and votes from then on. In a new group
      * the first member starts the first election.
      *
-     * @param history what is known about this node's replica: one that has had entries is not created again, and only a
-     *     new one has a vote before its first entry
+     * @param history what is known about this node's replica. A replica that has had entries is never recreated empty,
+     *     and only a new replica's vote counts before its first entry
      * @throws GroupQuarantinedException if the replica must not vote
      */
     public void addGroup(UUID groupId, List<RaftMember> members, ReplicaHistory history) throws IOException {
@@ -244,10 +244,10 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Makes these members the group's voters, through the leader on this node. New ones must have
+     * Makes these members the group's voters, through the leader on this node. New members must have
      * {@linkplain #joinGroup joined}; they catch up first, which may take long, and then become voters in the same step
-     * in which others are removed. Completes once that is committed; at once if nothing changes. After a failure the
-     * outcome is unknown: see {@link #membership}.
+     * in which others are removed. Completes once the new configuration is committed, or at once if nothing changes.
+     * After a failure the outcome is unknown: see {@link #membership}.
      *
      * <p>Must not remove the leader itself: it would stop without a successor.
      */
@@ -265,8 +265,9 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Closes a group on this node and deletes its Raft log, even if it is quarantined. Does nothing for other groups.
-     * If Ratis does not close it in time, it stays in memory and its Raft log on disk until this node restarts.
+     * Closes a group on this node and deletes its Raft log, even if it is quarantined. Does nothing for an unknown
+     * group. If Ratis does not close the group in time, the group stays in memory and its Raft log on disk until this
+     * node restarts.
      */
     public void removeGroup(UUID groupId) throws IOException {
         lifecycle.remove(groupId);
@@ -304,15 +305,15 @@ public final class RaftHost implements AutoCloseable {
      * Fetches the state of a member's state machine, see {@link ReplicatedStateMachine#stateBytes}; empty if it
      * provides none. The group must be open here.
      *
-     * @param timeout for each chunk
+     * @param timeout the timeout for each chunk
      */
     public CompletableFuture<Optional<ByteBuffer>> fetchState(UUID groupId, int nodeId, Duration timeout) {
         return states.fetch(groupId, nodeId, timeout);
     }
 
     /**
-     * The leader on this node steps down; the others elect a new one. This also ends a membership change that waits for
-     * a new member to catch up. Nothing else does, and leadership cannot be transferred meanwhile.
+     * The leader on this node steps down; the others elect a new one. Stepping down is the only way to abort a
+     * membership change that waits for a new member to catch up; leadership cannot be transferred during that change.
      */
     public CompletableFuture<Void> stepDown(UUID groupId) {
         return transfers.stepDown(groupId, STEP_DOWN_TIMEOUT);
@@ -344,7 +345,7 @@ public final class RaftHost implements AutoCloseable {
 
     /**
      * Starts an election at once, in a higher term; used when the leader is suspected. Waits for the disk, not for the
-     * votes. Returns whether it started: not if this replica already leads, is a candidate, or has no vote.
+     * votes. Returns false if this replica already leads, is a candidate, or is not a voter.
      */
     public boolean startElection(UUID groupId) throws IOException {
         return elections.startElection(groupId);

@@ -30,8 +30,8 @@ public final class RaftPeers {
     }
 
     /**
-     * Registers a callback for nodes whose connection was closed and that refuse a new one, which is what a dead
-     * process does.
+     * Registers a callback for nodes that close their connection and refuse a new one, which indicates that their
+     * process has died.
      */
     public void onUnreachable(IntConsumer callback) {
         transport.onUnreachable(peer -> callback.accept(PeerIds.nodeId(peer)));
@@ -54,7 +54,8 @@ public final class RaftPeers {
     /**
      * Why a node's Raft port does not respond; empty if it does. The node may be this one. May block for seconds.
      *
-     * @param elsewhere a new address of the node. If it responds only there, all groups use that address from now on
+     * @param elsewhere a possible new address of the node. If the node responds only there, all groups use that address
+     *     from now on
      */
     public Optional<String> unreachable(RaftMember node, Optional<NodeAddress> elsewhere) {
         Optional<String> reason = unreachable(node);

@@ -14,14 +14,14 @@ import org.apache.ratis.util.TimeDuration;
 
 /** How Ratis is configured: each setting that differs from its default, with the reason. */
 final class RaftSettings {
-    /** Largest entry with its data, which is a record batch of the largest size. */
+    /** The size of the largest entry with its data, which must hold a record batch of the largest size. */
     static final SizeInBytes MAX_ENTRY = SizeInBytes.valueOf(17 << 20);
 
     private static final int STAGING_CATCHUP_GAP = 64;
 
     private RaftSettings() {}
 
-    /** @param groups how many will be opened when the server starts */
+    /** @param groups the number of groups that will be opened when the server starts */
     static RaftProperties of(RaftHost.Config config, int groups) {
         var properties = new GroupProperties();
         RaftServerConfigKeys.setStorageDir(
@@ -54,7 +54,7 @@ final class RaftSettings {
 
     private static void sizes(RaftProperties properties) {
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, MAX_ENTRY);
-        // The Raft log of a partition has no record data, and preallocation really writes zeros.
+        // Preallocate little: a partition's Raft log has no record data, and Ratis preallocates by writing zeros.
         RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf("4KB"));
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);
         RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf("16MB"));
@@ -66,7 +66,8 @@ final class RaftSettings {
     private static void purging(RaftProperties properties, RaftLogPolicy policy) {
         // Only closed files are purged, so files must be closed regularly.
         RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(policy.segmentBytes()));
-        // PurgePlan decides file by file. After a change of term a file may have a single entry.
+        // Allow purging a single entry: PurgePlan decides file by file, and after a change of term a file may have only
+        // one entry.
         RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
     }
 
@@ -74,7 +75,8 @@ final class RaftSettings {
         long election = config.electionTimeout().toMillis();
         RaftServerConfigKeys.Rpc.setTimeoutMin(properties, millis(election));
         RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(maxTimeout(election)));
-        // A new group has no leader to wait for. With many groups, LeaderlessElections limits the concurrent elections.
+        // The first timeout is short, because a group that was just opened has no leader to wait for. With many groups
+        // it stays long, so that LeaderlessElections can limit the concurrent elections.
         boolean fewGroups = groups <= LeaderlessElections.MAX_CONCURRENT_ELECTIONS;
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
                 properties, millis(fewGroups ? Math.min(200, election) : election));
@@ -93,7 +95,7 @@ final class RaftSettings {
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
     }
 
-    /** Long enough that two followers rarely start an election at the same time. */
+    /** The upper end of the randomized election timeout, wide enough that two followers rarely time out together. */
     private static long maxTimeout(long minTimeout) {
         return minTimeout * 5 / 3;
     }

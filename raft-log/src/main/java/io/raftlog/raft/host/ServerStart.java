@@ -57,7 +57,8 @@ final class ServerStart {
                     ((RatisStateMachine) division.getStateMachine()).group().installWorkarounds();
                 }
             } catch (IOException | RuntimeException opening) {
-                // If the workarounds cannot be installed at all, the node halts once the group has a leader.
+                // The group is still opening. If the workarounds cannot be installed at all, the node halts once the
+                // group has a leader.
                 LOG.debug("group {} is not open yet", group, opening);
             }
         }

@@ -5,17 +5,17 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
 /**
- * Flushes the data of a group's entries, while the group's log thread forces the entries themselves. On a slow disk
- * both run at the same time. On a fast one the log thread does them one after the other, because waking a second thread
- * would cost more.
+ * Flushes the data of a group's entries; the group's log thread forces the Raft log itself. On a slow disk the data is
+ * flushed on a second thread, in parallel with the Raft log. On a fast disk the log thread does both in turn, because
+ * waking a second thread would cost more than it saves.
  *
- * <p>One flush at a time.
+ * <p>Only one flush may run at a time.
  */
 final class DataFlusher {
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
     /** The average flush duration above which a second thread is worthwhile: several times the cost of waking one. */
     private static final long ASYNC_THRESHOLD_NANOS = 1_000_000;
-    /** The window of the moving average. A single flush may have waited for a core. */
+    /** The number of flushes in the moving average, which smooths out a single flush that had to wait for a core. */
     private static final int AVERAGE_WINDOW = 8;
 
     private final Executor threads;
@@ -28,8 +28,8 @@ final class DataFlusher {
     }
 
     /**
-     * @return complete once the flush is done; failed if it failed on another thread. If it fails on this thread, its
-     *     exception is thrown
+     * @return a future that completes once the flush is done, or fails if the flush failed on another thread. If the
+     *     flush fails on this thread, its exception is thrown
      */
     CompletableFuture<Void> run(Runnable flush) {
         if (averageNanos < ASYNC_THRESHOLD_NANOS) {

@@ -15,12 +15,12 @@ public final class DataThreads {
 
     private DataThreads() {}
 
-    /** Reads for lagging followers are queued, so that they do not slow the disk for all others. */
+    /** Creates the pool that reads for lagging followers. It is small, so that these reads do not saturate the disk. */
     public static ExecutorService reading() {
         return Executors.newFixedThreadPool(READ_THREADS, DaemonThreads.named("follower-reads"));
     }
 
-    /** Never waits for a free thread: if all are busy, the caller forces its data itself. */
+    /** Creates the pool that forces entry data. If all its threads are busy, the caller forces its data itself. */
     public static ExecutorService forcing() {
         var threads = new ThreadPoolExecutor(
                 FORCE_THREADS,
@@ -31,7 +31,7 @@ public final class DataThreads {
                 DaemonThreads.named("entry-data"),
                 // Unlike CallerRunsPolicy this also runs after shutdown, because the log thread waits for the result.
                 (flush, busy) -> flush.run());
-        // Starting threads is slow while a hundred groups elect their leaders.
+        // Start the threads now, because starting them is slow while a hundred groups elect their leaders.
         threads.prestartAllCoreThreads();
         return threads;
     }

@@ -23,7 +23,7 @@ final class GroupDirectory {
         this.votes = votes;
     }
 
-    /** Ratis may have just created the directories; syncs them up to the parent of all groups. */
+    /** Opens the directory and syncs it and its parents, because Ratis may have just created them. */
     static GroupDirectory open(RaftStorageDirectory storage) throws IOException {
         var disk = new LocalDisk();
         Path root = storage.getRoot().toPath();
@@ -56,8 +56,8 @@ final class GroupDirectory {
     }
 
     /**
-     * Ratis has written the group's members to its file. From then on the entry with them may be purged, so they are
-     * backed up.
+     * Backs up the group's members after Ratis has written them to its file, because from then on the configuration
+     * entry may be purged from the Raft log.
      */
     void membersWritten(RaftConfigurationProto members) throws IOException {
         if (!votes.hasMembers(members)) {

@@ -28,9 +28,13 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * of them, the start gate cuts it off.
  */
 public final class RatisLogBackedStateMachine extends RatisStateMachine {
-    /** Data kept in memory for lagging followers, before it is read from the state machine's files. */
+    /**
+     * The most bytes kept in memory for lagging followers. Beyond that, data is read from the state machine's files.
+     */
     private static final long MAX_UNREPLICATED_BYTES = 32 << 20;
-    /** Number of applied entries between two checks of what followers still need, while memory is free. */
+    /**
+     * The number of applied entries between two attempts to release cached data, while the cache is below its limit.
+     */
     private static final int RELEASE_INTERVAL = 8;
 
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
@@ -40,7 +44,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
      *
      * @param reads runs disk reads for lagging followers
      * @param forces runs flushes in parallel with the groups' log threads
-     * @param unreplicated bytes kept in memory
+     * @param unreplicated the bytes of entry data that all groups keep in memory
      */
     public record Shared(Executor reads, Executor forces, AtomicLong unreplicated) {}
 
@@ -49,7 +53,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     private final DataFlusher flusher;
     private final UnreplicatedData recent;
     private final long segmentDataBytes;
-    /** Data of the entries in the open file of the Raft log. Guarded by the log's lock. */
+    /** The bytes of data that the entries in the Raft log's open file refer to. Guarded by the log's lock. */
     private long dataInFile;
 
     public RatisLogBackedStateMachine(
@@ -96,8 +100,8 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     }
 
     /**
-     * Called under the log's lock before an entry is appended. Starts a new file if the data of the open one would
-     * otherwise be kept for too long.
+     * Called under the log's lock before an entry is appended. Rolls the Raft log to a new file if the open file refers
+     * to too much data, or if the state machine asks for it: data can be deleted only once its file is purged.
      */
     private void beforeAppend(StateMachineLogEntryProto entry) {
         int data = entry.getStateMachineEntry().getStateMachineData().size();
@@ -154,7 +158,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
         }
     }
 
-    /** Releases memory also in groups where nothing is applied any more: a node may lead many of them. */
+    /** Releases the cached data of idle groups, which apply nothing any more: a node may lead many such groups. */
     @Override
     void onPeriodicCheck() {
         if (!recent.isEmpty() && group().isRunning()) {

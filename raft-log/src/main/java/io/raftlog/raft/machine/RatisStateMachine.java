@@ -123,8 +123,8 @@ public class RatisStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Gives Ratis the index to start applying after, and the last index of a log without entries. It names no files:
-     * Ratis cannot send a snapshot to a follower that lags behind the Raft log.
+     * Tells Ratis the index after which to start applying, which is also the last index of a log without entries. The
+     * snapshot lists no files, so Ratis cannot send it to a follower that needs purged entries.
      */
     @Override
     public @Nullable SnapshotInfo getLatestSnapshot() {
@@ -156,7 +156,7 @@ public class RatisStateMachine extends BaseStateMachine {
         return confirmed.get();
     }
 
-    /** Called by the apply thread. Each term of a leader begins with such an entry. */
+    /** Called by the apply thread for a configuration entry. Each leader begins its term with such an entry. */
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
         orHalt("installing the workarounds for Ratis", group()::installWorkarounds);
@@ -210,8 +210,8 @@ public class RatisStateMachine extends BaseStateMachine {
             throw new StateMachineException(
                     "a command of " + size + " bytes; " + machine.maxCommandBytes() + " is the limit", null, false);
         }
-        // After an election that was overtaken, Ratis may raise the term while this replica leads: it must then step
-        // down.
+        // A delayed election thread of Ratis may raise the term while this replica leads. The replica was not elected
+        // in that term, so it must step down.
         long term = group().info().getCurrentTerm();
         if (term != electedTerm) {
             throw new StateMachineException("elected in term " + electedTerm + ", but this is " + term, null, true);
@@ -246,7 +246,7 @@ public class RatisStateMachine extends BaseStateMachine {
         }
     }
 
-    /** Called by the apply thread after each of our entries. */
+    /** Called by the apply thread after each entry with a command. */
     void applied(long index) {}
 
     /** Called several times a second on a thread that all groups share, even if nothing is applied. */
@@ -262,8 +262,8 @@ public class RatisStateMachine extends BaseStateMachine {
     }
 
     /**
-     * The leader's Raft log begins after the entries that this replica needs. Ratis calls this repeatedly and forgets
-     * the request once it has a response, so an incomplete seed is reported as unavailable. (With an incomplete future
+     * Called when the leader has purged entries that this replica needs. Ratis calls this repeatedly and forgets the
+     * request once it has a response, so an incomplete seed is reported as unavailable. (With an incomplete future
      * Ratis would remember the first requested index, and hang if a new leader needed a lower one.)
      */
     @Override
@@ -402,8 +402,8 @@ public class RatisStateMachine extends BaseStateMachine {
         if (leader == null || firstInLog.getIndex() <= RaftLog.LEAST_VALID_LOG_INDEX) {
             return Optional.empty();
         }
-        // The leader may count entries in this log as replicated here, so the seed must include them. The first entry
-        // of the leader's log may not be committable before this replica has it, so it is not required.
+        // The leader may count the entries in this log as replicated here, so the seed must include them. The seed need
+        // not include the first entry of the leader's log: committing that entry may require this replica to have it.
         long needed = Math.max(firstInLog.getIndex() - 1, group().lastIndex());
         return machine.seed(seedSources(leader), needed)
                 .map(position -> TermIndex.valueOf(position.term(), position.index()));

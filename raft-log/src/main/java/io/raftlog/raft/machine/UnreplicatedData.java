@@ -15,15 +15,15 @@ final class UnreplicatedData {
     private final ConcurrentSkipListMap<Long, ByteString> byIndex = new ConcurrentSkipListMap<>();
     private final AtomicLong totalBytes;
     private final long maxBytes;
-    /** Last index whose data, as in the Raft log now, is on this node's disk. Guarded by this, as is the next. */
+    /** The last index whose current data is on this node's disk. Guarded by this, as is {@link #truncations}. */
     private long onDisk = -1;
 
     private long truncations;
 
     /**
      * @param totalBytes bytes kept by all groups of this node
-     * @param maxBytes limit for that; above it data that is on disk is released, even if it must be read again for a
-     *     slow follower
+     * @param maxBytes the limit for {@code totalBytes}. Above it, data that is on disk is released even if it must be
+     *     read again for a slow follower
      */
     UnreplicatedData(AtomicLong totalBytes, long maxBytes) {
         this.totalBytes = totalBytes;

@@ -14,10 +14,10 @@ import org.apache.ratis.util.TimeDuration;
  *
  * <p>A listener's election timer sleeps for weeks, see {@link ListenerTimers}.
  *
- * <p>Ratis 3.3.0 allocates a direct buffer for each group, through which entries pass on their way to the Raft log, and
- * requires it to fit the longest entry with its data: 2 MiB for each partition, most of the memory of a node with a
- * hundred. But a partition's data never passes through it. So the buffer is as long as the group's longest command.
- * Only the code that allocates it sees that as the entry limit, and all other code gets the real limit.
+ * <p>Ratis 3.3.0 allocates a direct write buffer for each group's Raft log, and requires it to fit the largest entry
+ * with its data. That would be 2 MiB for each partition, most of the memory of a node with a hundred partitions. But a
+ * partition's data never passes through the buffer, so this class sizes it for the group's largest command. Only the
+ * code that allocates the buffer sees this size as the entry limit; all other code gets the real limit.
  *
  * <p>Thread-safe.
  */
@@ -36,18 +36,18 @@ public final class GroupProperties extends RaftProperties {
 
     /** Size of the largest command of the group that the current thread is opening. */
     private static final ThreadLocal<Integer> MAX_COMMAND = new ThreadLocal<>();
-    /** Size of the buffer that the current thread is allocating: Ratis reads its lower bound next. */
+    /** The size of the buffer that the current thread is allocating. Ratis next reads the entry limit to check it. */
     private static final ThreadLocal<SizeInBytes> BUFFER_SIZE = new ThreadLocal<>();
 
     /**
-     * Call this before Ratis opens the Raft log of a group on the same thread, which it does right after it has
-     * initialized the state machine.
+     * Sets the command limit of the group that the current thread is opening. Call this while the state machine is
+     * initialized: Ratis opens the group's Raft log right afterwards, on the same thread.
      */
     public static void opening(int maxCommandBytes) {
         MAX_COMMAND.set(maxCommandBytes);
     }
 
-    /** Election timers call this before each sleep. A listener's timer always reads the first timeout. */
+    /** Election timers call this before each sleep. A listener's timer always reads the first-election timeout. */
     @Override
     public TimeDuration getTimeDuration(String name, TimeDuration defaultValue, TimeUnit defaultUnit) {
         return FIRST_TIMEOUTS.contains(name) && ListenerTimers.isListenerTimer()

@@ -10,7 +10,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  * A node's response to a command that another node forwarded to it. The first byte is the kind; the rest depends on it.
  */
 sealed interface ProposalResponse {
-    /** Committed and applied; {@code reply} is the state machine's. */
+    /** The command was committed and applied; {@code reply} is the state machine's reply. */
     record Applied(ByteBuffer reply) implements ProposalResponse {}
 
     /** The command never entered the Raft log. */

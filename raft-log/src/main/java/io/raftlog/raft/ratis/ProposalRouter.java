@@ -56,7 +56,7 @@ public final class ProposalRouter {
 
     private volatile boolean closed;
 
-    /** @param server this node's; available before the first proposal */
+    /** @param server supplies this node's Raft server; it must be available before the first proposal */
     public ProposalRouter(Supplier<RaftServer> server) {
         this.server = server;
         this.retries = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-proposals"));
@@ -113,7 +113,7 @@ public final class ProposalRouter {
         }
     }
 
-    /** A command that records whether Ratis has read it. Before that it cannot be in the Raft log. */
+    /** A command that records whether Ratis has read it. An unread command cannot be in the Raft log. */
     private static final class Proposed implements Message {
         private final ByteString command;
         private volatile boolean read;
@@ -133,7 +133,7 @@ public final class ProposalRouter {
         if (reply.isSuccess()) {
             return new ProposalResponse.Applied(Bytes.buffer(reply.getMessage().getContent()));
         }
-        // A leader that steps down also returns this for commands that are already in its log.
+        // A leader that steps down also returns NotLeaderException for commands that are already in its log.
         if (reply.getException() instanceof NotLeaderException notLeader && !proposed.read) {
             RaftPeer suggested = notLeader.getSuggestedLeader();
             return suggested == null
@@ -230,7 +230,7 @@ public final class ProposalRouter {
             }
         }
 
-        /** The leader in the hint, if it joined the group after the known members. */
+        /** The leader named in the hint, for a leader that is missing from the caller's list of members. */
         private Optional<RaftMember> hintedMember(ProposalResponse.NotLeader hint) {
             return hint.leaderId() == 0 || hint.leaderAddress().isEmpty()
                     ? Optional.empty()

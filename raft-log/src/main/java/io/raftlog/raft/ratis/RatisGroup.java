@@ -88,7 +88,7 @@ public final class RatisGroup implements RaftGroupHandle {
         }
     }
 
-    /** Opened, and not closing yet. */
+    /** Whether the group is open and not closing yet. */
     public boolean isRunning() {
         try {
             return division().getInfo().getLifeCycleState().isRunning();
@@ -138,7 +138,7 @@ public final class RatisGroup implements RaftGroupHandle {
         return openDivision().getRaftLog().getNextIndex();
     }
 
-    /** Makes the next entry start a new file of the Raft log. Call this under the lock for appending. */
+    /** Makes the next entry start a new file of the Raft log. Call this under the Raft log's write lock. */
     public void endLogFile() {
         LogFileEnd.beforeNextEntry(openDivision().getRaftLog());
     }
@@ -154,7 +154,7 @@ public final class RatisGroup implements RaftGroupHandle {
     }
 
     public static boolean wasRemoved(RaftServer server, RaftServer.Division division) {
-        // Ratis notifies only candidates of their removal. If the whole server closes, the reason is another.
+        // Ratis notifies only candidates of their removal. If the whole server is closing, the group was not removed.
         return division.getInfo().isCandidate() && !server.getLifeCycleState().isClosingOrClosed();
     }
 
@@ -166,7 +166,7 @@ public final class RatisGroup implements RaftGroupHandle {
 
     @Override
     public CompletableFuture<Void> readBarrier() {
-        // Confirm first: once a leader has confirmed a commit index, Ratis assumes that it still leads.
+        // Confirm leadership before the read: Ratis confirms it only once for each commit index.
         return confirmLeadership()
                 .thenCompose(confirmed -> submit(Message.EMPTY, RaftClientRequest.readRequestType()))
                 .thenApply(reply -> null);
@@ -177,7 +177,7 @@ public final class RatisGroup implements RaftGroupHandle {
         transport().announceCommit(groupId, index);
     }
 
-    /** Whether a majority has sent this node its votes for this replica in that term. */
+    /** Whether a majority has voted for this replica in the term, judging by the replies that this node received. */
     public boolean isElected(long term) {
         return transport().isElected(openDivision(), term);
     }
@@ -204,7 +204,8 @@ public final class RatisGroup implements RaftGroupHandle {
                     .setMessage(message)
                     .setType(type)
                     .build();
-            // Directly to the division: through the server each request would need two more thread switches.
+            // Submit directly to the division: going through the server would cost two more thread switches per
+            // request.
             return ((RaftClientAsynchronousProtocol) division())
                     .submitClientRequestAsync(request)
                     .thenApply(RatisGroup::requireSuccess);
@@ -236,7 +237,7 @@ public final class RatisGroup implements RaftGroupHandle {
     }
 
     private RaftGroupStatus statusOf(DivisionInfo info) {
-        // In this order, so that an old leader is never paired with its successor's term.
+        // Read the term before the leader, so that an old leader is never paired with its successor's term.
         long term = info.getCurrentTerm();
         RaftPeerId leader = info.getLeaderId();
         long commitIndex = openDivision().getRaftLog().getLastCommittedIndex();
@@ -251,7 +252,7 @@ public final class RatisGroup implements RaftGroupHandle {
                 info.isLeader() ? voting(followers(info, nextIndex)) : List.of());
     }
 
-    /** Without joining replicas: they cannot take over leadership. */
+    /** Filters out joining replicas, because they cannot take over leadership. */
     private List<RaftGroupStatus.Follower> voting(List<RaftGroupStatus.Follower> followers) {
         var conf = openDivision().getRaftConf();
         return followers.stream()
@@ -269,7 +270,7 @@ public final class RatisGroup implements RaftGroupHandle {
         var rpc = info.getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
         long[] match = info.getFollowerMatchIndices();
         var followers = new ArrayList<RaftGroupStatus.Follower>();
-        // Both lists have the order of the leader's senders. A leader that steps down meanwhile has none.
+        // Both lists are in the order of the leader's appenders. They are empty or null if it has just stepped down.
         for (int i = 0; i < rpc.size() && match != null && i < match.length; i++) {
             followers.add(new RaftGroupStatus.Follower(
                     PeerIds.nodeId(RaftPeerId.valueOf(rpc.get(i).getId().getId())),

@@ -22,7 +22,7 @@ final class ServedStates {
         ByteString stateOf(UUID groupId) throws IOException;
     }
 
-    /** Guarded by itself. */
+    /** The cached state of one group. Its fields are guarded by the object's own lock. */
     private static final class Cached {
         long id;
 
@@ -53,7 +53,7 @@ final class ServedStates {
         UUID groupId = request.groupId();
         Cached cached = cache.computeIfAbsent(groupId, id -> new Cached());
         synchronized (cached) {
-            // Under the lock: two requests at the same time must not create the state twice.
+            // Create the state under the lock, so that two concurrent requests do not create it twice.
             ByteString state = cached.state == null ? create(groupId, cached) : cached.state;
             long from = cached.id == request.stateId() ? request.offset() : 0;
             if (from < 0 || from > state.size()) {

@@ -27,7 +27,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * <p>Thread-safe.
  */
 public final class StateTransfer {
-    /** Small enough not to delay other messages to that node. */
+    /** The size of a chunk, small enough not to delay other messages on the same connection. */
     private static final int CHUNK_BYTES = 2 << 20;
 
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
@@ -38,14 +38,14 @@ public final class StateTransfer {
             CHUNK_BYTES,
             CompletableFuture.delayedExecutor(IDLE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
 
-    /** @param server this node's; available before the first request */
+    /** @param server supplies this node's Raft server; it must be available before the first request */
     public StateTransfer(Supplier<RaftServer> server) {
         this.server = server;
     }
 
     /**
-     * @param nodeId a member, as this node knows the group
-     * @param timeout for each chunk
+     * @param nodeId the node to fetch from, which must be in this node's configuration of the group
+     * @param timeout the timeout for each chunk
      */
     public CompletableFuture<Optional<ByteBuffer>> fetch(UUID groupId, int nodeId, Duration timeout) {
         RaftPeer member;
@@ -67,7 +67,7 @@ public final class StateTransfer {
                         request -> transport
                                 .fetchState(member, request)
                                 .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS))
-                // Not on the thread that reads the connection: assembling a large state takes a while.
+                // Leave the thread that reads the connection, because assembling a large state takes a while.
                 .thenApplyAsync(state -> Optional.of(Bytes.buffer(state)).filter(ByteBuffer::hasRemaining));
     }
 

@@ -26,7 +26,8 @@ final class AppendBudget {
     /**
      * Reserves all of {@code bytes} or nothing. If nothing is reserved yet, more than the limit is allowed.
      *
-     * @param uncommitted false if the entries are already committed, because a lagging node must not delay new writes
+     * @param uncommitted false if the entries are already committed; the smaller limit then applies, so that a lagging
+     *     node does not delay new writes
      */
     boolean tryAcquire(RaftPeerId peer, long bytes, boolean uncommitted) {
         AtomicLong ofPeer = inFlight.computeIfAbsent(peer, id -> new AtomicLong());

@@ -4,14 +4,14 @@ import java.util.ArrayDeque;
 import java.util.function.LongConsumer;
 
 /**
- * The requests with entries that are in flight to one follower. They belong to <em>runs</em>. After a failure, or a
- * reply that the follower's log does not match, replies to earlier requests are ignored and a new run starts. It has
- * one request in flight until a reply shows that the logs match.
+ * The requests with entries that are in flight to one follower. Each request belongs to a <em>run</em>. After a
+ * failure, or a reply that the follower's log does not match, a new run starts and replies to earlier requests are
+ * ignored. A run has only one request in flight until a reply shows that the logs match.
  *
  * <p>Thread-safe.
  */
 final class AppendWindow {
-    /** Each request has up to 2 MiB. A larger window would only waste more after a failure. */
+    /** The most requests in flight, each of up to 2 MiB. A larger window would only waste more after a failure. */
     private static final int MAX_IN_FLIGHT = 16;
 
     static final long NONE = -1;

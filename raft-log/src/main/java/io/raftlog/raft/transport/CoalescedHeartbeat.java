@@ -30,7 +30,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 record CoalescedHeartbeat(RaftPeerId leader, List<Led> groups) {
     private static final int GROUP_BYTES = 3 * Long.BYTES;
 
-    /** @param term in which this node leads the group */
+    /** @param term the term in which the sending node leads the group */
     record Led(RaftGroupId group, long term) {}
 
     CoalescedHeartbeat {

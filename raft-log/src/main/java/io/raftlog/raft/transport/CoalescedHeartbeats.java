@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
  * Sends one heartbeat to each other node for all idle groups that this node leads.
  *
  * <p>In Raft each leader sends heartbeats to each follower in each group (Raft §5.2). With hundreds of idle groups
- * these would be the same few nodes each time, and each heartbeat would wake threads on both sides.
+ * these heartbeats would all go to the same few nodes, and each would wake threads on both sides.
  *
  * <p>Thread-safe.
  */
 final class CoalescedHeartbeats {
-    /** Sends to one follower of one group. May be called from any thread. */
+    /** The log appender for one follower of one group. Its methods may be called from any thread. */
     interface Sender {
         RaftPeerId follower();
 

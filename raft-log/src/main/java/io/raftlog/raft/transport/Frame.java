@@ -23,12 +23,12 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  */
 record Frame(FrameKind kind, long call, Payload payload) {
     private static final int HEADER_BYTES = Byte.BYTES + Long.BYTES;
-    /** Larger than the largest message that is sent. */
+    /** The size limit of a frame, which is above the size of the largest message that is sent. */
     static final int MAX_BYTES = 20 << 20;
 
     static final int MAX_PAYLOAD_BYTES = MAX_BYTES - HEADER_BYTES;
 
-    /** Most frames are smaller, so their payload is read into one array. */
+    /** The initial size of the read buffer. Most frames are smaller, so their buffer never has to grow. */
     private static final int INITIAL_BUFFER_BYTES = 256 << 10;
 
     private static final long GROWTH_FACTOR = 4;
@@ -67,7 +67,7 @@ record Frame(FrameKind kind, long call, Payload payload) {
         }
     }
 
-    /** Memory that the frame counts for in limits; never 0. */
+    /** The memory that this frame is charged in the transport's limits; never 0. */
     int weight() {
         return OVERHEAD_BYTES + payload.size();
     }
@@ -118,7 +118,7 @@ record Frame(FrameKind kind, long call, Payload payload) {
         return payload;
     }
 
-    /** Only for a frame that was read. */
+    /** The payload of a received frame. Throws for a message that has not been serialized yet. */
     ByteString bytes() {
         if (payload instanceof Payload.Bytes read) {
             return read.bytes();

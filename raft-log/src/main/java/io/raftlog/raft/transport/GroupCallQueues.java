@@ -16,9 +16,9 @@ import org.apache.ratis.protocol.RaftGroupId;
  * last and remove the new leader's entries. Snapshot installations write the file with the group's members, also
  * without a lock.
  *
- * <p>If a candidate receives an append from a leader, it waits for its own election to stop, and that waits for replies
- * of other nodes. If the thread that reads a connection did this, the replies would queue behind it. Two nodes with
- * many groups could then block each other's elections forever.
+ * <p>If a candidate receives an append from a leader, it waits for its own election to stop, and the election waits for
+ * the replies of other nodes. If the thread that reads a connection waited like this, those replies would queue behind
+ * it. Two nodes with many groups could then block each other's elections forever.
  *
  * <p>Thread-safe.
  */
@@ -52,7 +52,7 @@ final class GroupCallQueues {
     }
 
     /**
-     * @param call runs once the earlier ones have returned; may fail
+     * @param call runs once the group's earlier calls have returned; may fail
      * @return the result of the call's own future
      */
     <T> CompletableFuture<T> add(RaftGroupId group, Supplier<CompletableFuture<T>> call) {

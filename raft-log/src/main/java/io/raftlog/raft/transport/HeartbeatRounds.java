@@ -22,8 +22,8 @@ import org.apache.ratis.server.raftlog.RaftLog;
  * <p>To confirm that it still leads (ReadIndex, Raft dissertation §6.4), a majority must accept a message that was sent
  * after the round began.
  *
- * <p>Ratis does this only once for each commit index. A deposed leader that does not know it yet commits nothing more,
- * so it would keep confirming itself.
+ * <p>Ratis confirms leadership only once for each commit index. A deposed leader that has not noticed yet commits
+ * nothing more, so Ratis would keep relying on its last confirmation.
  *
  * <p>Thread-safe.
  */
@@ -109,7 +109,7 @@ final class HeartbeatRounds {
                 "group " + sender.getServer().getMemberId().getGroupId() + " has another leader, or other members")));
     }
 
-    /** A follower has accepted a call. If a round needs a later one, triggers a heartbeat. */
+    /** Records that a follower has accepted a call. Triggers a heartbeat if a round needs a more recent call. */
     void accepted(LogAppender sender, long callId) {
         List<Round> confirmed = new ArrayList<>();
         boolean waiting = false;

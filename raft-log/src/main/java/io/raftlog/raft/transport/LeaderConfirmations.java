@@ -10,9 +10,9 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Handles a coalesced heartbeat: reports which of its groups follow it here, and resets their election timers. Only a
- * replica that knows this leader in this term counts as a follower. All others need a message from their group's own
- * sender, which can also send what they lack.
+ * Handles a coalesced heartbeat: reports in which of its groups the local replica follows the sender, and resets the
+ * election timers of those replicas. A replica counts as a follower only if it already knows this leader in this term.
+ * Any other replica needs a message from its group's own appender, which can also send missing entries.
  *
  * <p>Thread-safe.
  */

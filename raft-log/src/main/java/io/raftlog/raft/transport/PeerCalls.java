@@ -51,8 +51,8 @@ final class PeerCalls implements PeerListener.Calls {
     private final LeaderConfirmations leaders;
 
     /**
-     * @param blockingExecutor runs the calls that may block, which are all except appends to followers, which only
-     *     queue entries. If it has no free thread, the call fails
+     * @param blockingExecutor runs the calls that may block; an append to a follower only queues entries and does not
+     *     need it. If the executor has no free thread, the call fails
      */
     PeerCalls(
             RaftServer server,
@@ -182,9 +182,9 @@ final class PeerCalls implements PeerListener.Calls {
     }
 
     /**
-     * If a request names the members that this node already knows, Ratis 3.3.0 forgets them for a moment. An election
-     * that starts just then finds that this node is no member, and closes the group. So they are removed from the
-     * request.
+     * Removes the configuration from a request if this node already has it. Ratis 3.3.0 would otherwise forget the
+     * members for a moment, and an election that started just then would find that this node is no member and close the
+     * group.
      */
     private InstallSnapshotRequestProto withoutKnownMembers(InstallSnapshotRequestProto request) throws IOException {
         RaftConfiguration known = server.getDivision(
@@ -223,8 +223,8 @@ final class PeerCalls implements PeerListener.Calls {
     }
 
     /**
-     * Copies each field. Ratis keeps an entry in memory long after its data is on disk: with a shared array its few
-     * bytes would keep all of the data too.
+     * Parses a message and copies each field. Ratis keeps an entry in memory long after its data is on disk: if the
+     * entry shared the payload's array, it would keep all of the data in memory too.
      */
     private static <T> T parseCopying(Parser<T> parser, ByteString payload) {
         return parse(parser, payload, false);

@@ -72,8 +72,9 @@ final class PeerConnection {
     }
 
     /**
-     * Checks that the node at the other end has this connection's name; blocks for at most a second. Addresses may be
-     * given to other machines, and the acknowledgement of a node that is reached under two names would count twice.
+     * Checks that the node at the other end is the expected node; blocks for at most a second. An address may be
+     * reassigned to another machine, and the acknowledgement of a node that is reached under two names would count
+     * twice.
      *
      * @throws IOException if it is another node or does not reply; the connection is then closed
      */
@@ -102,7 +103,7 @@ final class PeerConnection {
         long call = calls.incrementAndGet();
         var reply = new CompletableFuture<ByteString>();
         if (inFlight.isEmpty()) {
-            // No reply was due before, so the time without one starts now.
+            // No reply was outstanding before this call, so the reply timeout starts now.
             lastReplyNanos = System.nanoTime();
         }
         inFlight.put(call, reply);
@@ -139,7 +140,8 @@ final class PeerConnection {
             }
         } catch (IOException e) {
             end(e);
-            // A node that rejects this one, for example because of its version, would do so each time.
+            // Report the loss only after a reply. A node that rejects this node, for example because of its version,
+            // would reject every reconnect too.
             if (replied && !closedLocally) {
                 onLost.run();
             }

@@ -47,10 +47,13 @@ final class PeerListener implements Closeable {
     private static final int MAX_CONNECTIONS = 256;
     private static final long ACCEPTOR_JOIN_TIMEOUT_MS = 1_000;
     private static final long ACCEPT_BACKOFF_NANOS = 100_000_000;
-    /** Several times what other nodes can have in flight, because they may have timed out calls that still run here. */
+    /**
+     * The limit for the size of calls in progress. It is several times what other nodes can have in flight, because
+     * calls that timed out there may still be running here.
+     */
     private static final long MAX_IN_FLIGHT_BYTES = 64 << 20;
 
-    /** Unread replies of a connection, above which no more of its calls are read. */
+    /** If a connection has more bytes of unwritten replies than this, no more of its calls are read. */
     private static final long MAX_UNREAD_BYTES = 4 << 20;
 
     private static final long BACKPRESSURE_POLL_NANOS = 1_000_000;
@@ -64,7 +67,7 @@ final class PeerListener implements Closeable {
     /** Total size of the calls in progress. */
     private final AtomicLong inFlightBytes = new AtomicLong();
 
-    /** Used by the accepting thread only, as is the next. */
+    /** Used by the accepting thread only, as is {@link #warnedAtNanos}. */
     private long refused;
 
     private long warnedAtNanos = System.nanoTime() - WARN_INTERVAL_NANOS;
@@ -229,8 +232,8 @@ final class PeerListener implements Closeable {
     }
 
     /**
-     * Until the accepting thread has ended, the system still accepts connections. A node that reconnected here would
-     * not notice that this one is stopping.
+     * Waits for the accepting thread to end, because until then the operating system still accepts connections. A node
+     * that reconnected meanwhile would not notice that this node is stopping.
      */
     private void joinAcceptor() {
         Thread thread = acceptor;

@@ -19,10 +19,10 @@ import org.apache.ratis.server.leader.LogAppender;
 public final class PeerRpcType implements RpcType {
     /**
      * @param bind address on which this node accepts connections of other nodes
-     * @param routes maps the addresses of other nodes to those to connect to
+     * @param routes maps another node's address to the address that this node connects to
      * @param votes consulted before a vote, or a request for one, is sent
      * @param timeout time without a reply after which a connection is closed; also the timeout for a vote
-     * @param heartbeatInterval between coalesced heartbeats
+     * @param heartbeatInterval the interval between coalesced heartbeats
      */
     public record Settings(
             InetSocketAddress bind,

@@ -71,8 +71,9 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private static final int MAX_CALL_THREADS = 1_024;
 
     /**
-     * Core threads that never exit. When a node dies, all its groups elect at once. The JVM starts threads one after
-     * the other, so the threads that read connections would wait for that, and all groups with them.
+     * The number of call threads that are started in advance and never exit. When a node dies, all its groups elect at
+     * once. The JVM starts threads one at a time, which would block the threads that read connections, and so all
+     * groups.
      */
     private static final int CORE_CALL_THREADS = 32;
 
@@ -112,8 +113,8 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         this.votes = settings.votes();
         this.peers = new Peers(settings.routes(), peer -> onUnreachable.accept(peer));
         var number = new AtomicInteger();
-        // Named like Ratis' own threads: RatisErrors uses the name to find out which server in this process has logged
-        // an error. The server has no name before its transport is created.
+        // The threads are named like Ratis' own: RatisErrors uses the name to find out which server in this process has
+        // logged an error. The server's id is read lazily, because it has none before its transport is created.
         this.blockingCalls = new ThreadPoolExecutor(
                 CORE_CALL_THREADS,
                 MAX_CALL_THREADS,
@@ -175,7 +176,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         all.forEach(peers::add);
     }
 
-    /** A new connection is opened with the next call. */
+    /** Does nothing: the next call opens a new connection if needed. */
     @Override
     public void handleException(RaftPeerId peer, Exception failure, boolean reconnect) {}
 
@@ -276,7 +277,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         }
     }
 
-    /** Uses another thread: connecting, or writing to a node that does not read, takes long. */
+    /** Sends on another thread, because connecting, or writing to a node that does not read, may block for long. */
     private CompletableFuture<BitSet> sendHeartbeat(RaftPeerId to, List<CoalescedHeartbeat.Led> groups) {
         var heartbeat = new Frame.Payload.Bytes(new CoalescedHeartbeat(server.getId(), groups).toBytes());
         try {
@@ -304,12 +305,14 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         return granted.computeIfAbsent(groupId, first -> new GrantedVotes());
     }
 
-    /** Whether a majority of the group has sent this node its votes for its replica in this term. */
+    /**
+     * Whether a majority has voted for the local replica in the term, judging by the replies that this node received.
+     */
     public boolean isElected(RaftServer.Division division, long term) {
         return granted(division.getMemberId().getGroupId()).elect(division, term);
     }
 
-    /** The group was closed on this node. */
+    /** Drops the transport's state of a group that was closed on this node. */
     public void forget(UUID groupId) {
         rounds.remove(RaftGroupId.valueOf(groupId));
         granted.remove(RaftGroupId.valueOf(groupId));

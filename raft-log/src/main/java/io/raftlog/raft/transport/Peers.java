@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 final class Peers {
     private static final Logger LOG = LoggerFactory.getLogger(Peers.class);
     private static final long RECONNECT_BACKOFF_NANOS = Duration.ofMillis(50).toNanos();
-    /** Covers connecting and identifying. */
+    /** The timeout of a connection attempt, which covers both connecting and identifying the node. */
     private static final long CONNECT_ATTEMPT_TIMEOUT_MS = 2 * PeerConnection.CONNECT_TIMEOUT_MS;
 
     private final PeerRoutes routes;
@@ -40,7 +40,7 @@ final class Peers {
 
     private volatile boolean closed;
 
-    /** @param onUnreachable called, from any thread, if the connection to a node was closed and the node refuses a new one */
+    /** @param onUnreachable called, from any thread, if a node closes its connection and refuses a new one */
     Peers(PeerRoutes routes, Consumer<RaftPeerId> onUnreachable) {
         this.routes = routes;
         this.onUnreachable = onUnreachable;
@@ -219,7 +219,10 @@ final class Peers {
             }
         }
 
-        /** A dead process closes its connections and accepts no new ones. This is the earliest sign of it. */
+        /**
+         * Reconnects after a lost connection. If that is refused, reports the node: this is the earliest sign of a
+         * crash.
+         */
         private void lost() {
             try {
                 connection();

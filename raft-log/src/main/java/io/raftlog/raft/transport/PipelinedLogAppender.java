@@ -31,14 +31,14 @@ import org.slf4j.LoggerFactory;
  */
 final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHeartbeats.Sender {
     private static final Logger LOG = LoggerFactory.getLogger(PipelinedLogAppender.class);
-    /** Reserved for an entry before its size is known. */
+    /** The bytes reserved from the budget for an entry before its size is known. */
     private static final long ESTIMATED_ENTRY_BYTES = 256 << 10;
 
     private static final long NO_ENTRIES = -1;
     private static final long BUDGET_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long RETRY_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     /**
-     * The largest backoff is thus 0.8 s. Every group retries by itself, although a node that is down is down for all.
+     * Limits the backoff to 0.8 s. The backoff is needed because every group retries a dead node separately.
      */
     private static final int MAX_DOUBLINGS = 4;
 
@@ -127,7 +127,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
 
     private boolean hasUnsentCommit() {
         long announced = rounds.announced();
-        // A follower ignores this for entries that are not on its disk yet.
+        // A follower ignores the commit index for entries that are not on its disk yet.
         return sentCommitIndex < announced && getFollower().getMatchIndex() >= announced;
     }
 
@@ -143,9 +143,9 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     /**
-     * Unlike the signal of the base class, this one is not lost if it comes between the check of the log and the wait.
-     * Ratis also notifies of each commit, its own and the followers', several times per entry. If there is nothing to
-     * send, the thread keeps sleeping, which leaves the core to other work.
+     * Wakes the sending thread if there is something to send. Unlike the signal of the base class, this signal is not
+     * lost if it comes between the check of the log and the wait. Ratis also calls this for every change of a commit
+     * index, several times per entry; the thread then keeps sleeping, which saves CPU.
      */
     @Override
     public void notifyLogAppender() {
@@ -171,8 +171,9 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     /**
-     * Ratis triggers a heartbeat if a read needs its reply. The reply to a coalesced one may be too old for that, and
-     * the read then waits for the next. So this group sends its own heartbeats for as long as a read may wait.
+     * Ratis triggers a heartbeat if a read needs its reply. The reply to a coalesced heartbeat may be too old for the
+     * read, which then waits for the next heartbeat. So this group sends its own heartbeats for as long as a read may
+     * wait.
      */
     @Override
     public void triggerHeartbeat() {
@@ -240,7 +241,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     /** @param estimate bytes reserved from the budget; {@link #NO_ENTRIES} for a heartbeat */
     private void append(long estimate) throws IOException {
         long requestRun = window.run();
-        // Not under the lock: this may read from disk, and the thread that handles replies handles those of all groups.
+        // Build the request outside the window's lock: this may read from disk, which would block the thread that
+        // handles the replies of all groups.
         AppendEntriesRequestProto request = null;
         long nextIndex = getFollower().getNextIndex();
         try {
@@ -342,7 +344,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         window.accepted(requestRun, reply.getServerReply().getCallId());
         if (getFollower().updateMatchIndex(reply.getMatchIndex())) {
             getFollower().updateNextIndex(reply.getMatchIndex() + 1);
-            // Do this first, because clients wait for the commit that may follow.
+            // Report the success first, because clients wait for the commit that may follow.
             getLeaderState().onFollowerSuccessAppendEntries(getFollower());
         }
         rounds.accepted(this, reply.getServerReply().getCallId());
@@ -350,7 +352,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     private void failed(long requestRun, Throwable failure) {
-        sentCommitIndex = RaftLog.INVALID_LOG_INDEX; // The failed request may have carried it.
+        sentCommitIndex = RaftLog.INVALID_LOG_INDEX; // The failed request may have carried the commit index.
         int count = window.fail(requestRun, this::resendFrom);
         if (count == 0) {
             return;
@@ -360,7 +362,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             LOG.debug("{}: the follower does not answer; will retry: {}", this, failure.getMessage());
         }
         pausedUntilNanos = System.nanoTime() + (RETRY_BACKOFF_NANOS << Math.min(count - 1, MAX_DOUBLINGS));
-        // The thread may believe that everything is sent, and sleep until the next heartbeat.
+        // Wake the sending thread, which may believe that everything is sent and sleep until the next heartbeat.
         work.signal();
     }
 
@@ -378,9 +380,9 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     /**
-     * The follower has reported a snapshot that ends right before the first entry of this log. Snapshots have committed
-     * entries only, so the previous entry need not be compared. Ratis itself would keep notifying the follower to
-     * install a snapshot.
+     * Whether the follower has reported a snapshot that ends right before the first entry of this log. Snapshots have
+     * committed entries only, so entries can then be sent without comparing the previous entry. Ratis itself would keep
+     * notifying the follower to install a snapshot.
      */
     private boolean hasSnapshotUpToNext() {
         long next = getFollower().getNextIndex();

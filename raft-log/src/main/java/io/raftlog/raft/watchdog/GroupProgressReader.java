@@ -59,7 +59,9 @@ public record GroupProgressReader(RaftServer server, Predicate<UUID> closingExpe
         return state.isRunning() ? Optional.of(of(id.getUuid(), division)) : Optional.empty();
     }
 
-    /** A replica holds its lock while a seed is installed. */
+    /**
+     * Blocks until the replica's lock is free. Skips a paused replica, which holds its lock while it installs a seed.
+     */
     private static void probeLock(RaftServer.Division division, boolean paused) {
         if (!paused) {
             synchronized (division) {
@@ -70,7 +72,7 @@ public record GroupProgressReader(RaftServer server, Predicate<UUID> closingExpe
 
     private static GroupProgress of(UUID group, RaftServer.Division division) {
         RaftLog log = division.getRaftLog();
-        // In this order, so that an index is never read before the one that it must catch up with.
+        // Read each index before the index that bounds it, so that it never appears to be ahead of its bound.
         long applied = division.getInfo().getLastAppliedIndex();
         long committed = log.getLastCommittedIndex();
         long flushed = log.getFlushIndex();

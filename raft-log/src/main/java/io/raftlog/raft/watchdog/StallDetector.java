@@ -31,15 +31,15 @@ final class StallDetector {
 
     /**
      * @param checks the number of consecutive checks that found the task at this index
-     * @param allowed the largest limit that applied at any of these checks, because the groups served last began among
-     *     many
+     * @param allowed the largest limit that applied at any of these checks. The limit shrinks as other groups are
+     *     served, but the group served last has waited for all of them
      */
     private record LastSeen(long index, int checks, int allowed) {}
 
     /** Why the process must be halted. */
     record Stall(UUID group, String reason) {}
 
-    /** While other groups make progress, a group may just be queued. Even a busy machine serves this many per check. */
+    /** How many waiting groups even a busy machine serves per check; a stalled group may just be queued behind them. */
     private static final int GROUPS_SERVED_PER_CHECK = 10;
 
     private final int maxStalledChecks;
@@ -49,14 +49,14 @@ final class StallDetector {
     private int checksWithoutProgress;
 
     /**
-     * @param maxStalledChecks the number of checks without progress that counts as a stall; more while other groups make
-     *     progress
+     * @param maxStalledChecks the number of checks without progress that counts as a stall; more while other groups
+     *     make progress
      */
     StallDetector(int maxStalledChecks) {
         this.maxStalledChecks = maxStalledChecks;
     }
 
-    /** @param groups without those whose closing is expected */
+    /** @param groups the progress of all groups, except those that are expected to close */
     Optional<Stall> check(List<GroupProgress> groups) {
         Set<Task> seen = new HashSet<>();
         Set<UUID> closed = new HashSet<>();

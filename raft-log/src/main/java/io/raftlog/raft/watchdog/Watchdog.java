@@ -94,7 +94,7 @@ public final class Watchdog implements AutoCloseable {
                 LOG.warn("the watchdog's check failed; will retry", e);
             }
         };
-        // With a fixed delay, not a fixed rate: after a pause of the process missed runs are not made up for.
+        // Use a fixed delay, not a fixed rate, so that runs missed during a pause of the process are not made up for.
         thread.scheduleWithFixedDelay(
                 guarded, CHECK_INTERVAL.toMillis(), CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }

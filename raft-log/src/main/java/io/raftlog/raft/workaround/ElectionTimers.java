@@ -7,10 +7,10 @@ import java.util.Optional;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Restarts the election timer of a follower, as an append of its leader does. One heartbeat for many groups needs
- * this, and so do groups whose elections are postponed.
+ * Restarts the election timer of a follower, as an append from its leader does. Coalesced heartbeats and postponed
+ * elections need this.
  *
- * <p>Defect: there is no public call for it.
+ * <p>Defect: Ratis has no public method to restart the timer.
  * Ratis 3.3.0 · Upstream: none found · Test: {@code QuietThreadsTest}
  *
  * <p>Thread-safe.
@@ -18,7 +18,7 @@ import org.apache.ratis.server.RaftServer;
 public final class ElectionTimers {
     private static final String SERVER = "org.apache.ratis.server.impl.RaftServerImpl";
     private static final String REASON = "org.apache.ratis.server.impl.FollowerState$UpdateType";
-    /** The only reason without side effects: the others start or end an operation that delays elections. */
+    /** The only update type without side effects: the others start or end an operation that delays elections. */
     private static final String UPDATE_TYPE = "REQUEST_VOTE";
 
     private final MethodHandle updateLastRpcTime;

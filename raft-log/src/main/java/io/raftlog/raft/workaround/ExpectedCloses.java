@@ -49,7 +49,7 @@ public final class ExpectedCloses {
         return all || groups.contains(groupId);
     }
 
-    /** Whether all of these groups are being deleted: a failed write to them loses nothing. */
+    /** Whether any group that matches the predicate is being deleted: a failed write to such a group loses nothing. */
     boolean expectsDeletionOf(Predicate<UUID> group) {
         return deleted.stream().anyMatch(group);
     }

@@ -9,8 +9,8 @@ import org.apache.ratis.server.RaftServer;
  * The votes that this node's replica of one group received, in the latest term in which it received any. A new leader
  * is checked against them.
  *
- * <p>Defect: an election takes another lock than its replica, so one that was overtaken can make the replica leader of
- * a later term without votes.
+ * <p>Defect: an election does not hold its replica's lock, so an outdated election can make the replica leader of a
+ * later term without votes.
  * Ratis 3.3.0 · Upstream: caused by RATIS-1995, no fix found · Test: {@code OvertakenElectionTest}
  *
  * <p>Thread-safe.
@@ -31,8 +31,8 @@ public final class GrantedVotes {
     }
 
     /**
-     * Whether the votes make this replica the leader of that term. If it is the only old member while others are added,
-     * it needs no votes: without it no other can be elected.
+     * Whether the votes make this replica the leader of that term. A replica that is the only old voter during a
+     * membership change needs no votes, because no other member can be elected without its vote.
      */
     public synchronized boolean elect(RaftServer.Division division, long electionTerm) {
         return Quorum.isReached(division, electionTerm == term ? voters : Set.of()) || isOnlyFormerMember(division);

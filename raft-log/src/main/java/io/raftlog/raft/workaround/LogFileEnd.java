@@ -5,15 +5,15 @@ import org.apache.ratis.server.raftlog.RaftLog;
 /**
  * Ends the file that a group's Raft log is appended to, as Ratis does when the file is full or the term changes.
  *
- * <p>Defect: files end by the size of headers alone, which can refer to gigabytes of data, and only closed files are
- * purged.
+ * <p>Defect: Ratis rolls a file by the size of its entries alone, although they can refer to gigabytes of data, and
+ * only closed files are purged.
  * Ratis 3.3.0 · Upstream: none found · Test: {@code PurgedRaftLogTest}
  */
 public final class LogFileEnd {
     private LogFileEnd() {}
 
     /**
-     * Makes the next entry start a new file; does nothing if it does anyway. Call this under the lock for appending.
+     * Makes the next entry start a new file, unless the open file is empty. Call this under the Raft log's write lock.
      */
     public static void beforeNextEntry(RaftLog log) {
         try {

@@ -49,7 +49,7 @@ final class LogWriterBuffer {
         }
         RatisInternals.set(writer, "writeBuffer", after);
         Object file = RatisInternals.get(writer, "out");
-        // Null until the first entry.
+        // The output stream is null until the first entry is written.
         if (file != null) {
             RatisInternals.set(RatisInternals.get(file, "out"), "writeBuffer", after);
         }
@@ -58,8 +58,8 @@ final class LogWriterBuffer {
     }
 
     /**
-     * @param directory on a disk. {@code /tmp} may be in memory: while that is full, the first use of a page is a bus
-     *     error, which ends the thread
+     * @param directory a directory on a real disk. {@code /tmp} may be a tmpfs: while that is full, the first use of a
+     *     page causes a bus error, which ends the thread
      */
     private static ByteBuffer emptyPages(int bytes, Path directory) throws IOException {
         Path file = Files.createTempFile(directory, "raftlog", ".buffer");

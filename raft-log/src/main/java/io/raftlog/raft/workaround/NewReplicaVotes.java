@@ -9,10 +9,10 @@ import org.apache.ratis.protocol.RaftGroupId;
 /**
  * Makes the votes of new replicas count.
  *
- * <p>Defect: a candidate with committed entries does not count the vote of a replica without any, which may have lost
- * those that it acknowledged. So a partition has no leader if its first one fails before a new replica has an entry. The
- * vote counts if the reply does not say where the replica's log ends. Ratis 3.3.0 · Upstream: since RATIS-1995, on
- * purpose · Test: {@code NewReplicaVotesTest}
+ * <p>Defect: a candidate with committed entries ignores the vote of a replica with an empty log, because that replica
+ * may have lost acknowledged entries. So a partition stays leaderless if its first leader fails before a new replica
+ * has an entry. Ratis does count the vote if the reply omits the last entry, so this class removes that field.
+ * Ratis 3.3.0 · Upstream: since RATIS-1995, on purpose · Test: {@code NewReplicaVotesTest}
  *
  * <p>Thread-safe.
  */

@@ -10,7 +10,8 @@ import org.apache.ratis.util.ProtoUtils;
 /**
  * The groups that are being added to the running server. No calls are forwarded for them.
  *
- * <p>Defect: a call that makes a group a follower before it has started keeps it from starting until the process ends.
+ * <p>Defect: if a call makes a replica a follower before its group has started, the group never starts until the
+ * process is restarted.
  * Ratis 3.3.0 · Upstream: RATIS-2149 and RATIS-2172 for similar cases, none found for this one ·
  * Test: {@code OpeningGroupsTest}
  *

@@ -59,7 +59,7 @@ public final class ProposalPermits extends ResourceSemaphore {
         try {
             permits.release(count);
         } catch (IllegalStateException e) {
-            // Only closing makes the count negative. It does so before isClosed() is true.
+            // Only closing the semaphore makes the count negative, and that happens before isClosed() returns true.
             if (permits.availablePermits() >= 0) {
                 throw e;
             }

@@ -6,11 +6,11 @@ import java.lang.invoke.MethodType;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Starts an election at once, by the method that Ratis' own timer calls, under the lock that it holds. Terms, votes
- * and the comparison of logs stay Ratis' own.
+ * Starts an election at once, by calling the same method as Ratis' election timer, under the same lock. Ratis still
+ * handles terms, votes and the comparison of logs.
  *
- * <p>Defect: the only public way, a leader's request, is refused if the log is empty or after an election without a
- * winner.
+ * <p>Defect: the only public way to start an election is a request from the leader, which Ratis refuses if the log is
+ * empty or the last election had no winner.
  * Ratis 3.3.0 · Upstream: none found · Test: {@code LeaderlessGroupTest}
  *
  * <p>Thread-safe.
@@ -71,7 +71,7 @@ public final class RatisCandidate {
         }
     }
 
-    /** A candidate without a vote would close its group. */
+    /** Whether this replica is a voter. Ratis closes the group if a replica that is not a voter becomes a candidate. */
     public static boolean hasVote(RaftServer.Division division) {
         return division.getRaftConf().getCurrentPeers().stream()
                 .anyMatch(voter -> voter.getId().equals(division.getId()));
@@ -86,7 +86,7 @@ public final class RatisCandidate {
         }
     }
 
-    /** Neither method declares a checked exception. */
+    /** Converts a failure of the method handles, neither of which declares a checked exception. */
     private static RuntimeException unchecked(Throwable thrown) {
         if (thrown instanceof Error error) {
             throw error;

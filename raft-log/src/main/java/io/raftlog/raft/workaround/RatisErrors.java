@@ -26,9 +26,9 @@ public final class RatisErrors extends AppenderBase<ILoggingEvent> implements Au
     private static final List<String> LOGGERS = List.of(
             "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream",
             "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogWorker",
-            // Writes the file with the group's members.
+            // This class writes the file with the group's members.
             "org.apache.ratis.server.storage.RaftStorage",
-            // Writes a candidate's term and vote. It logs other failures too, see isLostWrite.
+            // This class writes a candidate's term and vote. It logs other failures too, see isLostWrite.
             "org.apache.ratis.server.impl.LeaderElection");
 
     private final String threads;

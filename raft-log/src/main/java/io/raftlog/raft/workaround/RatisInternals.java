@@ -47,7 +47,7 @@ final class RatisInternals {
         return replace(owner.getClass(), owner, name, type, factory);
     }
 
-    /** @param declaring the class of {@code owner}, or one above it, that has the field */
+    /** @param declaring the class that declares the field: the class of {@code owner} or a superclass */
     static <T> T replace(Class<?> declaring, Object owner, String name, Class<T> type, Function<Object, T> factory)
             throws ReflectiveOperationException {
         Field field = field(declaring, name);

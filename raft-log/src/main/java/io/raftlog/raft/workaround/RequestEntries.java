@@ -8,8 +8,9 @@ import org.apache.ratis.util.SizeInBytes;
 /**
  * The entries of one request to a follower: up to 2 MiB together, or a single larger one.
  *
- * <p>Ratis 3.3.0 has one limit for the largest entry and for all that is sent at a time. With room for the largest record
- * batch, a follower that lacks entries would get requests of 16 MiB, and the heartbeats of other groups would wait behind each.
+ * <p>Ratis 3.3.0 has one limit for the largest entry and for all that is sent at a time. With room for the largest
+ * record batch, a follower that lacks entries would get requests of 16 MiB, and the heartbeats of other groups would
+ * wait behind each request.
  *
  * <p>Confined to the thread of its appender.
  */

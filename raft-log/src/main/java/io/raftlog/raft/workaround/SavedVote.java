@@ -11,7 +11,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  *
  * <p>Part of {@link VoteBackup}. Immutable.
  *
- * @param members the entry that names them; empty if there was none yet
+ * @param members the serialized configuration entry; empty if there was none yet
  * @param membersOmitted whether the members were too large for the backup
  */
 public record SavedVote(Vote vote, Optional<ByteString> members, boolean membersOmitted) {

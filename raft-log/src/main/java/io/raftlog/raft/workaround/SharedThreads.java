@@ -9,8 +9,8 @@ import org.apache.ratis.server.RaftServer;
 /**
  * The threads on which a replica responds to its leader: those of the whole node, in place of a pool for each group.
  *
- * <p>Defect: the pool of an idle group ends its thread, and the thread that reads the connection has to start it again
- * while all groups wait.
+ * <p>Defect: the pool of an idle group lets its thread exit. The thread that reads the connection then has to start a
+ * new thread, while the calls of all groups wait.
  * Ratis 3.3.0 · Upstream: none found · Test: {@code QuietThreadsTest}
  *
  * <p>Thread-safe.
@@ -39,7 +39,7 @@ public final class SharedThreads extends AbstractExecutorService {
         threads.execute(task);
     }
 
-    /** Does nothing: the threads are shared. */
+    /** Only marks this executor as shut down: the threads are shared and keep running. */
     @Override
     public void shutdown() {
         shutdown = true;

@@ -20,8 +20,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
 /**
  * A second copy of a replica's vote and of its group's members.
  *
- * <p>Defect: the files of both are replaced even if the new file could not be written, and a replica can vote twice in
- * a term, because an election takes another lock than its replica.
+ * <p>Defect: Ratis replaces the vote file and the members file even if the new file could not be written. And a replica
+ * can vote twice in a term, because an election does not hold its replica's lock.
  * Ratis 3.3.0 · Upstream: none found for the files, second vote caused by RATIS-1995 · Test: {@code TornVotesTest},
  * {@code VoteBackupProperties}
  *
@@ -33,13 +33,14 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
  * in turn:
  *
  * <pre>
- *   magic 8 | format version 4 | sequence 8 | term 8 | bytes of the vote 4 | bytes of the members 4 (-1 none, -2 left out)
+ *   magic 8 | format version 4 | sequence 8 | term 8 | bytes of the vote 4
+ *   | bytes of the members 4 (-1 none, -2 left out)
  *   | the vote, a member's name | the members, a LogEntryProto | zeros | CRC-32C of all before 4
  * </pre>
  *
- * <p>A torn write leaves the other slot, and loses nothing: its content was not sent yet, the files were complete, and
- * the next start writes both slots again. If only one slot is intact, the other may have held a later vote. Then the
- * copy shows what must not be forgotten, but nothing is restored from it.
+ * <p>A torn write leaves the other slot intact and loses nothing: the new vote was not sent yet, Ratis' own files were
+ * complete, and the next start writes both slots again. If only one slot is intact, the other may have held a later
+ * vote. The copy is then only a lower bound for the vote, and nothing is restored from it.
  *
  * <p>The file is in the group's directory, and is moved and deleted with the Raft log. Thread-safe.
  */

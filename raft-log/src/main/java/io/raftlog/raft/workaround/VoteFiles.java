@@ -17,8 +17,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
  * <p>Part of {@link VoteBackup}. Immutable.
  *
  * @param absent whether both files are missing
- * @param vote undefined if there is a {@code voteProblem}
- * @param members the entry of the Raft log that named them last; empty if there was none yet, or it cannot be relied on
+ * @param vote the term and the vote; undefined if there is a {@code voteProblem}
+ * @param members the last configuration entry, serialized; empty if there was none yet, or if it cannot be relied on
  * @param crc the CRC of both files, to detect changes
  * @param voteProblem why term and vote cannot be relied on
  * @param membersProblem why the members cannot be relied on
@@ -91,7 +91,7 @@ public record VoteFiles(
         try {
             byte[] bytes = SmallFile.read(file, MAX_BYTES);
             crc.update(bytes);
-            // An empty file parses too: that is what is left after a write to a full disk.
+            // An empty file, which a write to a full disk leaves, parses too. So check for the configuration.
             return LogEntryProto.parseFrom(bytes).hasConfigurationEntry()
                     ? Part.of(Optional.of(ByteString.copyFrom(bytes)))
                     : new Part<>(Optional.empty(), Optional.of(file + " is damaged: it names no members"));

@@ -56,7 +56,7 @@ class ChecksummedFileProperties {
         assertThat(found).isBetween(written, written + 1);
     }
 
-    /** Starts with its number. */
+    /** Random content that begins with {@code number}. */
     private static ByteBuffer content(int number, Random random) {
         byte[] rest = new byte[random.nextInt(200)];
         random.nextBytes(rest);

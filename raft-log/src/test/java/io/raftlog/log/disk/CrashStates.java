@@ -21,7 +21,7 @@ import java.util.random.RandomGenerator;
  * <p>Three kinds of torn writes are modelled: only the first half; only the second half, after zeros; only the length,
  * with zeros as bytes.
  *
- * <p>Immutable; taken before the disk changes again.
+ * <p>Immutable. Use an instance before the disk changes again.
  */
 public final class CrashStates {
     private static final int ABSENT = 0;
@@ -63,12 +63,12 @@ public final class CrashStates {
         return count;
     }
 
-    /** Everything that is not durable is lost. */
+    /** The state in which everything that is not durable is lost. */
     public SimulatedDisk worst() {
         return state(new int[pending.size()]);
     }
 
-    /** Nothing is lost: the process was killed, not the machine. */
+    /** The state in which nothing is lost, as when only the process is killed. */
     SimulatedDisk best() {
         int[] choice = new int[pending.size()];
         Arrays.fill(choice, WHOLE);
@@ -99,7 +99,9 @@ public final class CrashStates {
         return states;
     }
 
-    /** Counts up, with a different base for each digit; false after the last combination. */
+    /**
+     * Advances {@code choice} to the next combination of outcomes, like an odometer; false after the last combination.
+     */
     private boolean next(int[] choice) {
         for (int digit = 0; digit < choice.length; digit++) {
             choice[digit]++;

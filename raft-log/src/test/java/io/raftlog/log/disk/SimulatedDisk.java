@@ -49,7 +49,7 @@ public final class SimulatedDisk implements Disk {
 
     record Unlink(Path name) implements Change {}
 
-    /** Atomic: there is always exactly one of the two names. */
+    /** An atomic rename: after a crash the file has exactly one of the two names. */
     record Rename(Path from, Path to, Content file) implements Change {}
 
     /** Called before each operation that changes or forces something. */
@@ -268,8 +268,8 @@ public final class SimulatedDisk implements Disk {
     }
 
     /**
-     * The bytes after a torn write of which only {@code from..to} reached the disk; the file has the length after that
-     * part.
+     * The file's content after a torn write of which only the bytes {@code from..to} reached the disk. The file grows
+     * to at least {@code position + length}.
      */
     static byte[] written(byte[] before, int position, byte[] bytes, int from, int to, int length) {
         byte[] after = Arrays.copyOf(before, Math.max(before.length, position + length));

@@ -12,7 +12,7 @@ final class MemoryContent implements SeedContent {
     private final Map<String, byte[]> files = new TreeMap<>();
     private final SeedManifest manifest;
 
-    /** @param logs by base offset, in order */
+    /** @param logs the content of each segment file, by base offset */
     MemoryContent(EntryPosition position, byte[] checkpoint, Map<Long, byte[]> logs) {
         List<SeedFile> listed = new ArrayList<>();
         files.put(SeedFile.CHECKPOINT, checkpoint);

@@ -16,7 +16,7 @@ class ReplicaSeedingTest {
     @TempDir
     private Path folder;
 
-    /** The damage of the first source may be permanent. */
+    /** The first node's files may be permanently damaged, so retrying only that node might never succeed. */
     @Test
     void afterAFailedAttemptTheNextNodeIsTried() throws Exception {
         List<Integer> sources = new CopyOnWriteArrayList<>();

@@ -31,8 +31,8 @@ import net.jqwik.api.lifecycle.AfterTry;
 import net.jqwik.api.lifecycle.BeforeTry;
 
 /**
- * Several attempts, each from another source, or from the same one with more data, and each with a fault. After each
- * the directory is not marked as a seed, or it is exactly the seed that was offered.
+ * Runs several download attempts with injected faults, each from another source or from the same source with more data.
+ * After each attempt, the directory either is not marked as a seed or holds exactly a seed that was offered.
  */
 class SeedDownloadProperties {
     private static final int CHUNK_BYTES = 64;
@@ -87,7 +87,7 @@ class SeedDownloadProperties {
                 complete = content;
             }
             if (marker().isPresent()) {
-                // Killed before the first change or after the last.
+                // Despite a kill, a marker exists if the process died before its first change or after its last.
                 assertThat(completed || disk.killed()).isTrue();
                 assertThat(holds(content) || (complete != null && holds(complete)))
                         .isTrue();
@@ -135,7 +135,7 @@ class SeedDownloadProperties {
                 .ofMaxSize(6);
     }
 
-    /** All sources that were not rewritten have the same bytes, as far as they go. */
+    /** Creates a source's files. Sources that are not rewritten have the same bytes, up to their length. */
     private static MemoryContent content(Attempt attempt) {
         byte[] stream = new byte[attempt.length()];
         new Random(7).nextBytes(stream);

@@ -49,7 +49,7 @@ class GroupCheckpointsTest {
     private RaftMember member;
     private @Nullable RaftHost host;
 
-    /** Survives a restart, like a file. */
+    /** The last checkpoint. It survives a restart of the host, like a file. */
     private volatile @Nullable EntryPosition durable;
 
     private volatile boolean failing;
@@ -164,7 +164,7 @@ class GroupCheckpointsTest {
     @Test
     void onlyCommandsAfterTheCheckpointAreAppliedAfterARestart() throws Exception {
         stop();
-        // No checkpoint except the one taken while closing.
+        // With this policy the only checkpoint is the one taken while closing.
         policy = new RaftLogPolicy(1 << 20, Duration.ofDays(1), 0);
         open();
         submit(50);

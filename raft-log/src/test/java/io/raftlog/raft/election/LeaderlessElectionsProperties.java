@@ -71,7 +71,7 @@ class LeaderlessElectionsProperties {
         assertThat(votes.leader().orElseThrow() == 1 || votes.tries() > tries).isTrue();
     }
 
-    /** Their elections compete for the same machine. */
+    /** The elections of many groups compete for the same cores, so each needs more time. */
     @Property(tries = 100)
     void electionsWaitLongerWhenManyGroupsHaveNoLeader(@ForAll long seed) {
         long beyondTheFirstBackoff = 1_001;
@@ -91,7 +91,7 @@ class LeaderlessElectionsProperties {
         assertThat(later).hasSize(LeaderlessElections.MAX_CONCURRENT_ELECTIONS);
     }
 
-    /** After a start of all nodes. Without the limit, all elections would time out and be repeated. */
+    /** All groups are leaderless after a start of all nodes. Without the limit, all elections would time out. */
     @Property(tries = 3)
     void aThousandGroupsElectWithLimitedConcurrency(
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 1_500) int electionMs) {
@@ -134,7 +134,7 @@ class LeaderlessElectionsProperties {
         assertThat(led).hasSize(1_000);
     }
 
-    /** The majority of such groups may be down. */
+    /** An election may be stuck because the majority of its group is down. */
     @Property(tries = 20)
     void stuckElectionsDoNotBlockOthers(@ForAll long seed) {
         var elections = new LeaderlessElections(new Random(seed));
@@ -180,7 +180,7 @@ class LeaderlessElectionsProperties {
         assertThat(elections.decide(groups).start()).containsExactly(preferred);
     }
 
-    /** Ratis makes each replica a candidate after 200 to 500 ms. */
+    /** The intended leader must start before Ratis makes every replica a candidate, after 200 to 500 ms. */
     @Property(tries = 100)
     void theIntendedLeaderOfANewGroupStartsItsElectionFirst(
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 100) int groups) {
@@ -222,7 +222,7 @@ class LeaderlessElectionsProperties {
 
         votes.runFor(600_000);
 
-        // Pauses of 3 to 8 s, after a few shorter ones.
+        // Attempts are 3 to 8 s apart, after a few shorter backoffs.
         assertThat(votes.tries()).isBetween(600_000 / 8_000, 600_000 / 3_200 + 5);
     }
 }

@@ -48,7 +48,7 @@ final class SimulatedVotes {
             roleSinceMs = nowMs;
         }
 
-        /** It learns of a higher term and becomes a follower. */
+        /** Makes this member a follower in the given term, if that term is higher than its own. */
         void enter(long higher) {
             if (higher > term) {
                 term = higher;
@@ -169,7 +169,7 @@ final class SimulatedVotes {
 
         private void requestVote(Member voter) {
             if (voter.dead) {
-                // Its connection is refused.
+                // A dead voter refuses the connection, which counts as a rejection.
                 later(() -> count(false));
                 return;
             }

@@ -22,8 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A damaged replica must open with everything that was acknowledged, or not at all. Plain Ratis opens about half of
- * these with a shorter log.
+ * A damaged replica must open with everything that was acknowledged, or not at all. Plain Ratis would open about half
+ * of these damaged replicas with a shorter log.
  *
  * <p>Each row runs twice: on the files of a killed process, whose checkpoint ends where the open segment begins, and on
  * those of a clean stop, whose checkpoint includes everything. Entries included in a checkpoint may be missing from the
@@ -46,7 +46,7 @@ class CorruptionTableTest {
     enum Outcome {
         INTACT,
         QUARANTINED,
-        /** Opens; the CRC reveals the damage when the record is read. */
+        /** The replica opens; the CRC reveals the damage when the record is read. */
         FOUND_WHEN_READ
     }
 

@@ -37,7 +37,7 @@ class DurableMarkWriterTest {
 
             marks.forEach(mark -> mark.advance(new EntryPosition(1, 2)));
 
-            // Including the one that is being forced.
+            // All marks are written, including the mark whose force is blocked.
             await().untilAsserted(() -> {
                 for (int group = 0; group < GROUPS; group++) {
                     assertThat(DurableMark.read(directoryOf(group)))

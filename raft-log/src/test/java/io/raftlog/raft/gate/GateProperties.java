@@ -182,7 +182,7 @@ class GateProperties {
         }
     }
 
-    /** @param from bytes before this are never changed */
+    /** @param from the position before which no byte is changed */
     private static void apply(Mutation mutation, Path file, int from) throws IOException {
         if (!Files.exists(file)) {
             return;

@@ -47,7 +47,7 @@ final class LonePartition implements AutoCloseable {
     private static final PartitionReplica.Settings SETTINGS =
             new PartitionReplica.Settings(4 << 10, 1024, Integer.MAX_VALUE);
 
-    /** Tests depend on where the last checkpoint is. */
+    /** Periodic checkpoints are off, because the tests depend on where the last checkpoint is. */
     private static final RaftLogPolicy NO_PERIODIC_CHECKPOINTS =
             new RaftLogPolicy(1 << 20, Duration.ofDays(1_000), 4 << 20);
 

@@ -106,7 +106,7 @@ record ReplicaFiles(Path directory) {
         Files.write(file, bytes);
     }
 
-    /** What a crash during a write leaves in preallocated space. */
+    /** Appends a partial entry, as a crash during a write leaves it in preallocated space. */
     void appendTornEntry() throws IOException {
         Path open = open();
         int end = end(open);
@@ -115,7 +115,7 @@ record ReplicaFiles(Path directory) {
         Files.write(open, bytes);
     }
 
-    /** What a crash leaves between closing a segment and renaming it. */
+    /** Creates the next segment without renaming the open one, as a crash while rolling the log does. */
     void beginNextSegment() throws IOException {
         EntryPosition last = RaftLogScanner.lastEntry(group(), Long.MAX_VALUE);
         truncate(open(), end(open()));

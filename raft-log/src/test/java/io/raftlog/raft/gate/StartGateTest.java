@@ -128,7 +128,7 @@ class StartGateTest {
         assertThat(gate.quarantined().get(GROUP)).contains("ends with entry 2").contains("clean shutdown");
     }
 
-    /** The node stopped when the Raft log's thread had written their headers, but not yet their data. */
+    /** The node stopped after the later entries were written to the Raft log, but before their data was written. */
     @Test
     void entriesAfterTheRecordedEndOfACleanStopMayBeTruncated() throws IOException {
         new SyntheticRaftLog(log(), 0, List.of(3, 3));

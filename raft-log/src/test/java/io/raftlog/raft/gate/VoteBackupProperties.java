@@ -43,22 +43,22 @@ class VoteBackupProperties {
     record Event(Kind kind, int terms, String member) {}
 
     enum Kind {
-        /** Learns of a term and writes it to disk. */
+        /** The replica learns of a term and writes it to disk. */
         NEW_TERM,
-        /** Votes and writes it to disk; a crash prevents the vote from being sent. */
+        /** The replica votes and writes the vote to disk; a crash prevents the vote from being sent. */
         VOTE_UNSENT,
         VOTE,
-        /** Votes, but learns of the next term before the vote is sent. */
+        /** The replica votes, but learns of the next term before the vote is sent. */
         VOTE_LATE,
-        /** Votes even if it has already voted in the term, as Ratis may. */
+        /** The replica votes even if it has already voted in the term, as Ratis may. */
         VOTE_AGAIN,
-        /** Forgets its vote in the term, as Ratis may. */
+        /** The replica forgets its vote in the term, as Ratis may. */
         UNVOTE,
-        /** Appends an entry of the term's leader. */
+        /** The replica appends an entry of the term's leader. */
         ADD_ENTRY,
-        /** Its vote file is damaged, and it restarts. */
+        /** The replica's vote file is damaged, and the replica restarts. */
         LOSE_VOTE,
-        /** Half of the backup is damaged; it keeps running. */
+        /** Half of the backup is damaged; the replica keeps running. */
         DAMAGE_BACKUP,
         RESTART
     }

@@ -202,7 +202,7 @@ class RaftHostTest {
                 host.addGroup(new UUID(17, 42 + i), members);
             }
 
-            // Their threads keep some buffers of their own.
+            // Allow some growth, because the threads of the new groups keep direct buffers of their own.
             await().until(() -> directMemory() - before < longest);
             assertThat(submit(host, members, longest)).succeedsWithin(DEADLINE);
         }
@@ -311,12 +311,12 @@ class RaftHostTest {
                 return true;
             });
 
-            // The host would propose it again after a while, which would wake the sender.
+            // Propose through the group: the host would retry after a while, and the retry would wake the sender.
             RaftGroupHandle group =
                     Objects.requireNonNull(machines.get(leader)).group.join();
             assertThat(group.propose(ByteBuffer.wrap(new byte[] {1, 2, 3}), List.of()))
                     .succeedsWithin(DEADLINE);
-            // The commit needs only one follower.
+            // The commit needs only one follower, so the other follower's append may fail later.
             await().until(() -> failed.size() == 2);
         } finally {
             CodeInjectionForTesting.remove(APPEND);

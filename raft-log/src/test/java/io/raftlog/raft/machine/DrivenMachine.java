@@ -51,7 +51,7 @@ final class DrivenMachine {
     /** The last entry of the Raft log. Entries after it, or with another term, are not in the log. */
     volatile TermIndex lastInLog = TermIndex.valueOf(TERM, Long.MAX_VALUE);
 
-    /** @param checkpointer the test runs its periodic checks */
+    /** @param checkpointer the checkpointer, whose periodic checks the test runs itself */
     DrivenMachine(Path directory, LogBackedStateMachine machine, Checkpointer checkpointer, AtomicLong unreplicated)
             throws IOException {
         RaftStorage storage = RaftStorage.newBuilder()
@@ -84,7 +84,7 @@ final class DrivenMachine {
         ratis.write(entry, transaction(entry));
     }
 
-    /** Reads the data of an entry, given as it is in the Raft log, without data. */
+    /** Reads the data of the entry at this index. Like Ratis, passes the entry without its data. */
     CompletableFuture<ByteString> read(long index) {
         LogEntryProto entry = entry(index, null);
         return ratis.read(entry, transaction(entry));

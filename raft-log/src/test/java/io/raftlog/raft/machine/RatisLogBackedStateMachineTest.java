@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Where the data of entries is read from: memory as long as necessary, then the state machine's files. */
+/** Entry data is read from memory as long as necessary, and then from the state machine's files. */
 class RatisLogBackedStateMachineTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final ByteString OLD = ByteString.copyFromUtf8("of the leader before");

@@ -146,7 +146,7 @@ class LeaderlessGroupTest {
         await().until(() -> voteRequests.getOrDefault(isolatedId, 0) >= 3 * OTHERS);
         CodeInjectionForTesting.remove(APPEND);
 
-        // The next heartbeat is minutes away.
+        // Propose an entry so that the restarted replica learns its leader: the next heartbeat is minutes away.
         assertThat(propose(leader)).succeedsWithin(DEADLINE);
         await().until(() -> status(hosts.get(isolated)).leaderId() != 0);
         assertThat(status(leader).leader()).isTrue();

@@ -99,7 +99,7 @@ class OvertakenElectionTest {
         initElection.invoke(state, Enum.valueOf(phase, "ELECTION"));
     }
 
-    /** Like a candidate that has won. Returns whether that failed. */
+    /** Makes the replica leader as if it had won its election. Returns whether that failed. */
     private static boolean failsToBecomeLeader(RaftServer.Division division) throws ReflectiveOperationException {
         Method changeToLeader = division.getClass().getDeclaredMethod("changeToLeader");
         changeToLeader.setAccessible(true);

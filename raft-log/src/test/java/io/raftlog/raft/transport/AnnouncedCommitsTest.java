@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 class AnnouncedCommitsTest {
     private static final UUID GROUP = new UUID(29, 4_711);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
-    /** No elections and no heartbeats during a test. */
+    /** An election timeout so long that there are no elections and no heartbeats during a test. */
     private static final Duration NEVER = Duration.ofMinutes(10);
 
     private static final int COMMANDS = 100;

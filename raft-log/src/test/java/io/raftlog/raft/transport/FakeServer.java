@@ -35,7 +35,7 @@ final class FakeServer {
     private FakeServer() {}
 
     /**
-     * @param members of each group
+     * @param members the configuration of every group
      * @param closing which groups are being closed
      */
     static RaftServer of(RaftConfiguration members, Predicate<RaftGroupId> closing, Installing installing) {

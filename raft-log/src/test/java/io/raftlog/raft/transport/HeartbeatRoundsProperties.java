@@ -36,12 +36,12 @@ class HeartbeatRoundsProperties {
     }
 
     /**
-     * @param follower that is sent to, or accepts
+     * @param follower the follower that is sent a call, or accepts one
      * @param back how many calls were sent after the one that is accepted now
      */
     record Step(Kind kind, int follower, int back) {}
 
-    /** A round as in the paper: the followers that have accepted something sent after it began. */
+    /** The model of a round (Raft dissertation §6.4): which followers have accepted a call sent after it began. */
     private record Round(Map<Integer, Long> since, Set<Integer> confirmed, CompletableFuture<Void> done) {}
 
     @Property
@@ -49,7 +49,7 @@ class HeartbeatRoundsProperties {
             @ForAll @Size(min = 1, max = MAX_NODES) Set<@IntRange(min = 1, max = MAX_NODES) Integer> voters,
             @ForAll @Size(max = MAX_NODES) Set<@IntRange(min = 1, max = MAX_NODES) Integer> former,
             @ForAll("steps") List<Step> steps) {
-        // A new one for each try.
+        // Each try needs its own instance, so the field is not used.
         HeartbeatRounds rounds = new HeartbeatRounds();
         FakeLeader leader = new FakeLeader(voters, former);
         Map<Integer, Sender> senders = new HashMap<>();

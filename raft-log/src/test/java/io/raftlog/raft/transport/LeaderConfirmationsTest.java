@@ -17,7 +17,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.junit.jupiter.api.Test;
 
-/** A replica that confirmed a leader which it does not follow would keep its group from electing one. */
+/** A replica must confirm only the leader that it follows, or it would keep its group from electing a new leader. */
 class LeaderConfirmationsTest {
     private static final long TERM = 7;
     private static final RaftGroupId ONE = RaftGroupId.valueOf(new UUID(17, 1));

@@ -115,7 +115,7 @@ class PeerCallsTest {
                 .containsExactly(3L, 1L, 2L, 4L);
     }
 
-    /** The last append of an old leader, and the first one of the new leader. */
+    /** The last append of an old leader and the first append of the new leader may arrive at the same time. */
     @Test
     void concurrentAppendsOfAGroupAreSerialized() throws Exception {
         RaftGroupId group = RaftGroupId.randomId();
@@ -178,7 +178,7 @@ class PeerCallsTest {
         assertThat(installed).containsExactly(1L, 3L, 2L);
     }
 
-    /** Its members would be written to a directory that is being deleted. */
+    /** Installing would write the group's members to a directory that is being deleted. */
     @Test
     void aClosingGroupInstallsNoSnapshot() throws Exception {
         RaftGroupId group = RaftGroupId.randomId();

@@ -230,7 +230,7 @@ class PeerConnectionTest {
                 .isEqualTo(number(3).bytes());
     }
 
-    /** Whether the other side has closed; unread bytes may turn that into a reset. */
+    /** Whether the other side has closed the connection. With unread bytes, the close may arrive as a reset. */
     private static boolean endOf(Socket socket) throws IOException {
         try {
             return socket.getInputStream().read() == -1;

@@ -66,7 +66,7 @@ class PeerListenerTest {
             return !caller.isAlive();
         });
 
-        // 4 MiB of replies, and what the system buffers for a connection.
+        // The listener handles only as many calls as fill 4 MiB of replies and the socket's buffers.
         assertThat(handled.get()).isLessThan(1_000);
         assertThat(slow.invokeAll(Collections.nCopies(4, () -> "free"), DEADLINE.toSeconds(), TimeUnit.SECONDS))
                 .allMatch(Future::isDone)

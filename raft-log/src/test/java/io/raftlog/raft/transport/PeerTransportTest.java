@@ -37,8 +37,8 @@ class PeerTransportTest {
     private static final RaftGroupId GROUP = RaftGroupId.valueOf(new UUID(17, 42));
 
     /**
-     * Ratis only logs some failed writes. The thread's name is then the only clue to which server in the process it
-     * was.
+     * Ratis reports some failed writes only in its log. The thread's name is then the only clue to which server in the
+     * process has failed.
      */
     @Test
     void callsOfOtherNodesRunOnThreadsNamedAfterThisServer() throws Exception {
@@ -54,7 +54,7 @@ class PeerTransportTest {
         }
     }
 
-    /** Addresses may have been swapped. The node's vote would count twice. */
+    /** Nodes may have swapped addresses. The vote of a node that is reached under two names would count twice. */
     @Test
     void anotherNodeAtTheAddressIsNotCalled() throws Exception {
         var thread = new CompletableFuture<String>();
@@ -215,7 +215,7 @@ class PeerTransportTest {
         return new PeerTransport(new PeerRpcType(), settings, server);
     }
 
-    /** @param votedOn the name of the thread that handled the request for a vote */
+    /** @param votedOn completed with the name of the thread that handles the request for a vote */
     private static RaftServer server(Supplier<@Nullable RaftPeerId> id, CompletableFuture<String> votedOn) {
         return (RaftServer) Proxy.newProxyInstance(
                 RaftServer.class.getClassLoader(),

@@ -34,7 +34,7 @@ class QuietThreadsTest {
     private static final UUID GROUP = new UUID(23, 4_711);
     private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final int ENTRIES = 300;
-    /** No elections and no heartbeats during a test. */
+    /** An election timeout so long that there are no elections and no heartbeats during a test. */
     private static final Duration NEVER = Duration.ofMinutes(10);
 
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
@@ -87,7 +87,7 @@ class QuietThreadsTest {
         await().atMost(DEADLINE)
                 .until(() -> sleepsOf("raft-heartbeats") - heartbeatsBefore >= heartbeats * members.size());
 
-        // Without coalescing each would have sent 10.
+        // Without coalescing, each of the two senders would have woken for 10 heartbeats of its own.
         assertThat(sleeps() - before).isLessThan(heartbeats);
         assertThat(term()).isEqualTo(term);
     }
@@ -139,7 +139,7 @@ class QuietThreadsTest {
         assertThat(sleepsOf(PER_GROUP_THREAD) - before).isLessThan(ENTRIES / 10);
     }
 
-    /** The total number of waits of all threads with such a name. */
+    /** The total number of waits of all threads whose name contains this text. */
     private long sleepsOf(String name) {
         return Stream.of(threads.dumpAllThreads(false, false))
                 .filter(thread -> thread.getThreadName().contains(name))

@@ -88,7 +88,7 @@ class StallDetectorTest {
         assertThat(detector.check(busy(200, 0))).isPresent();
     }
 
-    /** All have an entry to write, and only the first one writes. */
+    /** Groups that all have entries to write, of which only the first group makes progress. */
     private static List<GroupProgress> busy(int groups, int written) {
         return IntStream.range(0, groups)
                 .mapToObj(i -> group(new UUID(18, i), 999, i == 0 ? written : 8, 8, 8))

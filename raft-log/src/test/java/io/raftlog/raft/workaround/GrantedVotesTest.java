@@ -35,7 +35,7 @@ class GrantedVotesTest {
         assertThat(granted.elect(ONE_OF_THREE, 5)).isFalse();
 
         granted.add(5, N2);
-        // A late reply.
+        // A late reply from the earlier term must be ignored.
         granted.add(4, N3);
         assertThat(granted.elect(ONE_OF_THREE, 4)).isFalse();
         assertThat(granted.elect(ONE_OF_THREE, 5)).isTrue();

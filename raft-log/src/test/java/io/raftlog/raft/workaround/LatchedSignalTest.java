@@ -50,7 +50,7 @@ class LatchedSignalTest {
         assertThatThrownBy(() -> woken.get(60, TimeUnit.SECONDS)).hasCauseInstanceOf(InterruptedException.class);
     }
 
-    /** The thread is waiting when this returns. */
+    /** Starts a thread that waits for the signal, and returns once the thread is waiting. */
     private Thread startWaiter(CompletableFuture<Boolean> woken) {
         Thread waiter = new Thread(() -> {
             try {

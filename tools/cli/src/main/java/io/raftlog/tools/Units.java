@@ -59,7 +59,7 @@ public final class Units {
         return bytes;
     }
 
-    /** As {@code 412 MB}: powers of 1000, at most three digits. */
+    /** Formats a size like {@code 412 MB}: in powers of 1000, with at most three digits. */
     public static String bytes(long bytes) {
         String[] units = {"B", "KB", "MB", "GB", "TB", "PB", "EB"};
         double value = bytes;
@@ -72,17 +72,17 @@ public final class Units {
         return digits + " " + units[unit];
     }
 
-    /** As {@code 1 node}, {@code 3 nodes}. */
+    /** Formats a count with its noun, like {@code 1 node} or {@code 3 nodes}. */
     public static String plural(int count, String noun) {
         return count + " " + noun + (count == 1 ? "" : "s");
     }
 
-    /** With thousands separators: {@code 1,204,331}. */
+    /** Formats a count with thousands separators, like {@code 1,204,331}. */
     public static String count(long count) {
         return String.format(Locale.ROOT, "%,d", count);
     }
 
-    /** As {@code 0.4 ms}, {@code 310 ms}, {@code 1.6 s}, {@code 2m 5s}, {@code 2d 4h}. */
+    /** Formats a duration like {@code 0.4 ms}, {@code 310 ms}, {@code 1.6 s}, {@code 2m 5s} or {@code 2d 4h}. */
     public static String duration(Duration duration) {
         long millis = duration.toMillis();
         if (millis < 10) {

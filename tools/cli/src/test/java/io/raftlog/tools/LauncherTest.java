@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The two shell scripts, with stubs for java and mvn. */
+/** Tests the two launcher scripts, with stubs for java and mvn. */
 class LauncherTest {
     private static final Path TOOLS = Path.of("..").toAbsolutePath().normalize();
 

@@ -95,7 +95,7 @@ final class FactsBuilder {
         }
     }
 
-    /** Whether one of its values was read: then the whole operation happened. */
+    /** Whether a value of the operation was read, which proves that the whole operation happened. */
     private boolean isProven(Operation operation) {
         return operation.writes().stream()
                 .anyMatch(write -> partition(write.key()).at(write.value()).isReadByOk());
@@ -126,8 +126,8 @@ final class FactsBuilder {
     }
 
     /**
-     * Sets the final scan of each partition: the last one that names it. A scan that names only others found nothing in
-     * it.
+     * Sets the final scan of each partition to the last scan that names the partition. If no scan names it, the last
+     * scan counts as having found it empty.
      */
     private void complete() {
         Map<String, Operation> lastOfKey = new HashMap<>();
@@ -165,7 +165,10 @@ final class FactsBuilder {
         return new Scan(operation, reads, start(partition.key(), operation, reads, begins));
     }
 
-    /** The first offset at the time of the scan: earlier queries give a lower bound, and all queries an upper bound. */
+    /**
+     * The log start offset at the time of the scan. Queries that completed before the scan give a lower bound, and the
+     * highest result of any query gives an upper bound.
+     */
     private long start(String key, Operation scan, List<Read> reads, List<Operation> begins) {
         long lowest = logStart.applyAsLong(key);
         long highest = lowest;

@@ -40,7 +40,7 @@ public final class PartitionFacts {
         return key;
     }
 
-    /** One trace for every value that was sent to it or read from it. */
+    /** One trace for every value that was sent to this partition or read from it. */
     public Collection<Trace> traces() {
         return Collections.unmodifiableCollection(traces.values());
     }
@@ -84,17 +84,17 @@ public final class PartitionFacts {
         return Optional.ofNullable(scan);
     }
 
-    /** Whether transactions wrote to it: then their control records take offsets, too. */
+    /** Whether transactions wrote to this partition. If so, their control records take offsets too. */
     public boolean inTransactions() {
         return inTransactions;
     }
 
-    /** Whether a send to it names a record key ({@code x.k}): then compaction may remove records. */
+    /** Whether a send to this partition has a record key ({@code x.k}). If so, compaction may remove records. */
     public boolean isCompacted() {
         return compacted;
     }
 
-    /** Whether a value is at several offsets. */
+    /** Whether any value occurs at several offsets. */
     public boolean isRepeating() {
         return repeating;
     }

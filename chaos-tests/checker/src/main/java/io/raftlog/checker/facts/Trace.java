@@ -22,7 +22,7 @@ public final class Trace {
     private long acknowledgedOffset;
     private boolean placed;
     private long offset;
-    /** Only set for the few values with several offsets. */
+    /** All offsets of the value. Null unless it has several, which is rare. */
     private @Nullable TreeSet<Long> offsets;
 
     private @Nullable Event firstReader;
@@ -146,14 +146,14 @@ public final class Trace {
             reader = by;
             readOffset = at;
         } else if (contradiction == null && at != readOffset) {
-            // One of the first two offsets is not the acknowledged one.
+            // The value was read at two offsets, so at least one of them differs from the acknowledged offset.
             contradiction = by;
             contradictingOffset = at;
         }
         readByOk |= ok;
     }
 
-    /** Must be called once at the end. */
+    /** Determines which read contradicts the acknowledgement. Must be called once, after all operations were added. */
     void complete() {
         if (!acknowledged || reader == null) {
             contradiction = null;
@@ -169,7 +169,7 @@ public final class Trace {
         inFinal = true;
     }
 
-    /** Returns whether the offset is new. */
+    /** Records that the value is at this offset. Returns whether the offset is new. */
     boolean place(long at) {
         if (!placed) {
             placed = true;

@@ -1,13 +1,13 @@
 /**
  * The content of a history, collected in one pass for all detectors.
  *
- * <pre>
- *   writer, readers of a value                      {@link io.raftlog.checker.facts.Trace}
- *   log: offset → values, of acknowledged sends,    {@link io.raftlog.checker.facts.PartitionFacts#placements()}
- *     proven sends with unknown outcome, all polls
- *   order: dense index over these offsets, or       {@link io.raftlog.checker.facts.OffsetOrder}
- *     those of the final scan if there is one
- * </pre>
+ * <ul>
+ *   <li>{@link io.raftlog.checker.facts.Trace}: the writer and the readers of a value
+ *   <li>{@link io.raftlog.checker.facts.PartitionFacts#placements()}: the values at each offset, collected from
+ *       acknowledged sends, from sends with an unknown outcome that a read proves, and from all polls
+ *   <li>{@link io.raftlog.checker.facts.OffsetOrder}: a dense index over these offsets, or over the offsets of the
+ *       final scan if there is one
+ * </ul>
  */
 @NullMarked
 package io.raftlog.checker.facts;

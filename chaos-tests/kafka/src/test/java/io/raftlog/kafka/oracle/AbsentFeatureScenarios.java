@@ -40,7 +40,10 @@ import org.apache.kafka.common.message.WriteShareGroupStateRequestData;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Requests about what raftlog lacks: access rules, users, tokens, quotas and share groups. None changes Kafka's state. */
+/**
+ * Requests for features that raftlog lacks: ACLs, users, delegation tokens, quotas and share groups. None of them
+ * changes Kafka's state.
+ */
 final class AbsentFeatureScenarios {
     private AbsentFeatureScenarios() {}
 

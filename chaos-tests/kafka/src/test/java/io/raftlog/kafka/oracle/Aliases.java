@@ -12,8 +12,9 @@ import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Replaces what each broker chooses for itself, so that two runs can be compared. An id is named after the exchange in
- * which it first appeared, so a wrong id later on still differs. Values that mean "none" stay as they are.
+ * Replaces the values that each broker chooses for itself, such as ids, with aliases, so that two runs can be compared.
+ * An id's alias names the exchange in which the id first appeared, so a wrong id in a later exchange still shows as a
+ * difference. Values that mean "none" stay as they are.
  *
  * <p>One for each session. Confined to one thread.
  */
@@ -52,7 +53,9 @@ final class Aliases {
         this.endMs = endMs;
     }
 
-    /** The tree with aliases, with the names of errors, and without the topics and groups of other runs. */
+    /**
+     * Returns the tree with ids replaced by aliases and error codes by names, without other runs' topics and groups.
+     */
     Object apply(Map<String, Object> tree, int exchange) {
         return node("", tree, Map.of(), exchange);
     }
@@ -82,7 +85,7 @@ final class Aliases {
         } else if (field.equals("epoch") && parent.containsKey("endOffset")) {
             return node("leaderEpoch", value, parent, exchange);
         } else if (IDS.containsKey(field) && !meansNone(field, value)) {
-            // Several topics may appear at once, in any order.
+            // A topic id's alias includes the topic's name, because several topics may appear at once, in any order.
             Object name = field.equals("topicId") ? parent.get("name") : null;
             String alias = IDS.get(field) + (name == null ? "" : ":" + name) + "@" + exchange;
             return aliases.computeIfAbsent(

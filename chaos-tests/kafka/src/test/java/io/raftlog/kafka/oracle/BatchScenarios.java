@@ -34,7 +34,7 @@ final class BatchScenarios {
 
     private BatchScenarios() {}
 
-    /** Well-formed batches of every codec, for topics with every rule. */
+    /** Produces well-formed batches of every codec to topics with varying validation settings. */
     static void content(Session s) {
         Map<String, String> config = config(s);
         config.put("cleanup.policy", s.anyOf("delete", "delete", "compact"));
@@ -54,7 +54,10 @@ final class BatchScenarios {
         read(s, topic);
     }
 
-    /** One faulty batch between two good ones. The topic is named after the fault, for the list of differences. */
+    /**
+     * Produces a faulty batch between two valid ones. The topic is named after the fault, so that
+     * {@code differences.yaml} can match it.
+     */
     static void faults(Session s) {
         Fault fault = s.anyOf(Fault.values());
         Map<String, String> config = config(s);
@@ -68,14 +71,14 @@ final class BatchScenarios {
         read(s, topic);
     }
 
-    /** Batches around the limits of their topic, as sent and as stored. */
+    /** Produces batches near their topic's size limits, both as sent and as stored. */
     static void sizes(Session s) {
         Map<String, String> config = config(s);
         Draft exact = new Draft(s);
         exact.records = List.of(new Item(s.pastMs, null, new byte[s.anyOf(0, 20_000, 1_200_000)]));
         int size = exact.build().sizeInBytes();
         boolean kept = config.get("compression.type").equals("producer");
-        // Two compressors need not agree to the byte.
+        // Test the exact limit only without recompression: two compressors may produce different sizes.
         int limit = kept ? s.anyOf(0, size - 1, size, size) : s.anyOf(0, 10_000, 10_000, Integer.MAX_VALUE);
         config.put("max.message.bytes", String.valueOf(limit));
         config.put("max.decompressed.message.bytes", s.mostly("2147483639", "1", "20007", "20008"));
@@ -84,7 +87,7 @@ final class BatchScenarios {
         read(s, topic);
     }
 
-    /** Batches of megabytes. The topic is named after the limit that is reached. */
+    /** Produces batches of several megabytes. The topic is named after the limit that the batch reaches. */
     static void large(Session s) {
         String limit = s.anyOf("none", "batch", "records", "segment");
         Map<String, String> config = config(s);
@@ -196,7 +199,7 @@ final class BatchScenarios {
         }
     }
 
-    /** A record, which may be one that Kafka's classes refuse to hold. */
+    /** A record. Unlike Kafka's record classes, it can hold invalid values. */
     private static final class Item {
         long timestamp;
         final byte[] key;
@@ -210,7 +213,7 @@ final class BatchScenarios {
         }
     }
 
-    /** A valid batch until a field is changed. Fields that are null get their right value. */
+    /** A batch that is valid until a scenario changes a field. Fields that are null get the correct value. */
     private static final class Draft {
         CompressionType codec;
         List<Item> records;
@@ -231,7 +234,7 @@ final class BatchScenarios {
         int recordLengthError;
 
         int missingBytes;
-        /** Writes what is sent of the complete batch. */
+        /** Writes the bytes to send, given the complete batch. By default it writes the batch unchanged. */
         BiConsumer<byte[], ByteArrayOutputStream> sent = (bytes, out) -> out.writeBytes(bytes);
 
         Draft(Session s) {

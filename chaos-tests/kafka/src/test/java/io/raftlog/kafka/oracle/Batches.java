@@ -12,7 +12,7 @@ import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
-/** Valid records, and the requests that write and read them. Scenarios change what they are about. */
+/** Builds valid records, and the requests that write and read them. A scenario then changes the fields it tests. */
 final class Batches {
     private Batches() {}
 
@@ -28,7 +28,7 @@ final class Batches {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** With {@code acks=all}, for any version. */
+    /** A produce request with {@code acks=all} that is valid in any version. */
     static ProduceRequestData produce(Session s, String topic, int partition, MemoryRecords records) {
         var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(30_000);
         request.topicData()
@@ -40,7 +40,7 @@ final class Batches {
         return request;
     }
 
-    /** A fetch without a session that does not wait, for any version. */
+    /** A fetch request that uses no session, does not wait, and is valid in any version. */
     static FetchRequestData fetch(Session s, String topic, int partition, long offset) {
         var requested = new FetchPartition()
                 .setPartition(partition)

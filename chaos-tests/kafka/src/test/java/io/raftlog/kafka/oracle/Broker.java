@@ -47,7 +47,7 @@ abstract class Broker implements AutoCloseable {
     private static final int TIMEOUT_MS = (int) Connection.TIMEOUT.toMillis();
     private static final byte TOPIC_RESOURCE = 2;
 
-    /** Named like a resource of another run, so that it is left out of listings. */
+    /** The name of this class's own topic and ids. It looks like a name of another run, so listings leave it out. */
     private static final String OWN_NAME = Session.prefix(0) + "oracle";
 
     final String address;
@@ -76,8 +76,8 @@ abstract class Broker implements AutoCloseable {
             }
 
             /**
-             * Kafka's controller responds before the broker has applied the change. The broker shows a change before
-             * it has acted on it, so only a second barrier proves that all before the first is done.
+             * Kafka's controller responds before the broker has applied a change, and the broker shows a change before
+             * it has acted on it. So only a second barrier proves that all changes before the first barrier are done.
              */
             @Override
             void awaitMetadata() {
@@ -108,7 +108,7 @@ abstract class Broker implements AutoCloseable {
                 cluster.restart(1, Duration.ofMinutes(3), ready -> {});
             }
 
-            /** A node has applied a change when it responds, and the comparison checks that. */
+            /** Does not wait: a raftlog node applies a change before it responds, and the comparison checks this. */
             @Override
             void awaitMetadata() {}
 

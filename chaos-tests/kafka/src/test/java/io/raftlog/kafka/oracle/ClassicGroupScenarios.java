@@ -39,7 +39,7 @@ final class ClassicGroupScenarios {
         this.instanceId = isStatic ? "instance" : null;
     }
 
-    /** One member at a time, so that no request waits for another. */
+    /** Runs a group with one member at a time, so that no request waits for another. */
     static void member(Session s) {
         var scenario = new ClassicGroupScenarios(s, s.oneIn(3));
         if (!s.oneIn(5)) {
@@ -87,7 +87,7 @@ final class ClassicGroupScenarios {
         GroupScenarios.anyRequest(s, leader.group, leader.topic);
     }
 
-    /** The first request of a group, at the bounds of the session timeout. */
+    /** Sends the first request of several groups, with session timeouts around the allowed bounds. */
     static void sessionTimeouts(Session s) {
         for (int attempt = 0; attempt < 4; attempt++) {
             var request = joinRequest(s.mostly(s.name("g" + attempt), ""), s.name("a"))
@@ -98,7 +98,8 @@ final class ClassicGroupScenarios {
     }
 
     private void join() {
-        // Without its id, the member would be a second one and wait for the first. A static member replaces itself.
+        // Rejoin with the member id, or the join would add a second member that waits for the first. A static member
+        // may omit the id, because it replaces itself.
         boolean replaces = instanceId != null && s.oneIn(3);
         var request = joinRequest(replaces ? "" : s.mostly(memberId, "unknown"))
                 .setGroupId(s.mostly(group, ""))
@@ -147,7 +148,7 @@ final class ClassicGroupScenarios {
                 .setProtocolName(s.mostly("range", null, "sticky")));
     }
 
-    /** Gives each of the members the partition with its position. */
+    /** A sync request that assigns partition 0 to the first member, partition 1 to the second, and so on. */
     private SyncGroupRequestData syncRequest(String sender, List<String> members) {
         var request = new SyncGroupRequestData()
                 .setGroupId(group)

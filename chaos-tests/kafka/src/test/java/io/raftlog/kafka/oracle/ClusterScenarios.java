@@ -43,7 +43,7 @@ final class ClusterScenarios {
                     .setIncludeFencedBrokers(s.oneIn(2)));
             s.send(DescribeQuorumRequest.singletonRequest(
                     new TopicPartition(s.mostly("__cluster_metadata", "nope"), s.mostly(0, 1))));
-            // Only levels that both have already, or that neither can have.
+            // Request only feature levels that both brokers already have, or that neither supports.
             var update =
                     new UpdateFeaturesRequestData().setTimeoutMs(TIMEOUT_MS).setValidateOnly(s.oneIn(2));
             update.featureUpdates()

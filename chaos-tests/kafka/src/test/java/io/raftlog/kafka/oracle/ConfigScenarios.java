@@ -25,7 +25,7 @@ final class ConfigScenarios {
 
     private ConfigScenarios() {}
 
-    /** Any setting that Kafka's topics have, or none of them. */
+    /** The name of any topic setting of Kafka, or sometimes an invalid name. */
     static String key(Session s) {
         return s.mostly(s.anyOf(LogConfig.nonInternalConfigNames()), "cleanup.policy", "retention.ms", "nope", "");
     }
@@ -95,7 +95,7 @@ final class ConfigScenarios {
         return resource;
     }
 
-    /** Changes are only validated: they would outlast the run. */
+    /** Tests the settings of resources other than topics. Changes are only validated, as they would outlast the run. */
     static void otherSettings(Session s) {
         s.createTopic("a", 1, Map.of());
         for (int i = 0; i < 3; i++) {

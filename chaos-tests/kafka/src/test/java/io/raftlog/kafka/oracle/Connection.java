@@ -26,7 +26,7 @@ import org.apache.kafka.common.utils.Utils;
  * <p>Confined to one thread.
  */
 final class Connection implements AutoCloseable {
-    /** Longer than any request of a scenario waits. */
+    /** This timeout is longer than any request of a scenario waits. */
     static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private static final String CLIENT_ID = "oracle";
@@ -53,7 +53,7 @@ final class Connection implements AutoCloseable {
             return (R) (response == null ? header.apiKey().messageType.newResponse() : response);
         }
 
-        /** Null if there is a response. */
+        /** Why the request got no response; null if it got one. */
         String failure() {
             get();
             return failure;

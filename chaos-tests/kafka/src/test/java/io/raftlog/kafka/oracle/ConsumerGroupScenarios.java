@@ -8,7 +8,9 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData.TopicPa
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Consumer groups (KIP-848). Members have fixed ids and read one topic, so both brokers assign alike. */
+/**
+ * Consumer groups (KIP-848). Members have fixed ids and read one topic, so both brokers compute the same assignment.
+ */
 final class ConsumerGroupScenarios {
     private static final int TIMEOUT_MS = 120_000;
 
@@ -55,7 +57,7 @@ final class ConsumerGroupScenarios {
         }
     }
 
-    /** Each heartbeat is the first of its group, and most have a fault or several. */
+    /** Each heartbeat is the first of its group, and most have one or more invalid fields. */
     static void invalidHeartbeats(Session s) {
         for (int attempt = 0; attempt < 12; attempt++) {
             s.send(new ConsumerGroupHeartbeatRequestData()

@@ -46,7 +46,10 @@ record Difference(String field, String kafka, String raftlog) {
         return found;
     }
 
-    /** Whether this is in the same top-level element as the other, such as a topic, or the other concerns the whole response. */
+    /**
+     * Whether {@code other} may have caused this difference: both are in the same top-level element, such as a topic,
+     * or {@code other} concerns the whole response.
+     */
     boolean mayFollowFrom(Difference other) {
         return field.startsWith(other.field.substring(0, other.field.indexOf(']') + 1));
     }
@@ -106,7 +109,7 @@ record Difference(String field, String kafka, String raftlog) {
     }
 
     private static String key(Map<?, ?> fields) {
-        // A batch has a producer id too, but the order of batches counts.
+        // Only producer states are keyed by producer id. Batches have that field too, but their order matters.
         Stream<String> keys = fields.containsKey("lastSequence") ? Stream.of("producerId") : KEYS.stream();
         return keys.map(fields::get)
                 .filter(Objects::nonNull)

@@ -16,7 +16,7 @@ record Exchange(ApiKeys api, short version, Object request, Object response) {
         return new Exchange(call.header.apiKey(), version, request, response);
     }
 
-    /** Such as {@code Fetch v12}. */
+    /** The request's name and version, such as {@code Fetch v12}. */
     String kind() {
         return kind(api, version);
     }
@@ -25,7 +25,7 @@ record Exchange(ApiKeys api, short version, Object request, Object response) {
         return api.name + " v" + version;
     }
 
-    /** Such as <code>ListGroups v4 {statesFilter=[Empty]}</code>. */
+    /** The request as text, such as <code>ListGroups v4 {statesFilter=[Empty]}</code>. */
     String printRequest() {
         return kind() + " " + request;
     }

@@ -49,7 +49,7 @@ final class GroupScenarios {
         }
     }
 
-    /** A group without members, while its topic may be deleted and created again. */
+    /** Commits and fetches the offsets of a group without members, while its topic may be deleted and recreated. */
     static void offsets(Session s) {
         String topic = s.createTopic("a", 2, Map.of());
         String group = s.name(s.anyOf("g", "shop:orders #1", "\u00e9/\u4e16"));
@@ -69,7 +69,7 @@ final class GroupScenarios {
         }
     }
 
-    /** Old clients commit without a group. All runs share that group, so each deletes it. */
+    /** Old clients commit with an empty group id. All runs share that group, so each run deletes it. */
     static void emptyGroupId(Session s) {
         String topic = s.createTopic("a", 2, Map.of());
         s.send(commitRequest(s, "", topic));
@@ -117,7 +117,7 @@ final class GroupScenarios {
         s.send(new ListConfigResourcesRequestData().setResourceTypes(List.of(GROUP)), 1);
     }
 
-    /** A key and a value. */
+    /** A random group setting, as a list of its key and its value. */
     private static List<String> anySetting(Session s) {
         List<String> usual = s.anyOf(List.of(
                 List.of("consumer.session.timeout.ms", s.anyOf("44999", "45000", "60000", "60001")),
@@ -197,8 +197,8 @@ final class GroupScenarios {
     }
 
     /**
-     * One offset is valid. If none were, both coordinators would create the group without a record, and show it only once
-     * they happen to write something else.
+     * A commit in which one offset has too much metadata and the other is valid. Without a valid offset, both
+     * coordinators would create the group without writing a record, and would list it only after some later write.
      */
     private static OffsetCommitRequestData commitWithTooMuchMetadata(Session s, String group, String topic) {
         var refused = anyOffset(s).setPartitionIndex(1).setCommittedMetadata("x".repeat(MAX_METADATA_CHARS + 1));

@@ -41,7 +41,7 @@ class KafkaComparisonProperties {
         }
     }
 
-    /** A smaller seed is no simpler run, so nothing is shrunk. */
+    /** Shrinking is off, because a smaller seed does not give a simpler run. */
     @Property(
             tries = 400,
             seed = "30",
@@ -52,7 +52,7 @@ class KafkaComparisonProperties {
         compare(scenario, seed);
     }
 
-    /** Runs each scenario, and then more seeds of those that send a request of which a version is still missing. */
+    /** Runs each scenario once. Then runs more seeds of the scenarios whose requests have versions not yet compared. */
     @Example
     void everyAdvertisedVersionOfEveryRequestIsCompared() {
         List<Scenario> next = List.of(Scenario.values());

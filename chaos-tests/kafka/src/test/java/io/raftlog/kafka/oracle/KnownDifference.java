@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 record KnownDifference(String subject, String kafka, String raftlog, String reason, List<Match> matches) {
     static final List<KnownDifference> ALL = load();
 
-    /** Regular expressions; one that is left out matches everything. */
+    /** A pattern for differences. The texts are regular expressions; an omitted one matches everything. */
     record Match(String api, String request, String field, String kafka, String raftlog, boolean diverges) {
         Match {
             Objects.requireNonNull(api, "api");

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** With {@code -Draftlog.docs.write=true} the table is written instead of compared. */
+/** Checks the table of differences in docs/kafka.md. {@code -Draftlog.docs.write=true} rewrites the table instead. */
 class KnownDifferencesTest {
     private static final Path PAGE = Path.of("..", "..", "docs", "kafka.md");
     private static final String TABLE = "(?ms)(^## What differs from Kafka$.*?)(?:^\\|[^\n]*\n)+";

@@ -34,8 +34,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
- * Reading, offsets, and the order of requests, on a topic of two partitions. Their logs are empty, or have records, a
- * deleted start, transactions, an earlier leader epoch or a predecessor of the same name.
+ * Scenarios for fetches, offsets and the order of requests, on a topic with two partitions. The logs may be empty, or
+ * have records, a deleted prefix, transactions or an earlier leader epoch. The topic may also replace a deleted one of
+ * the same name.
  */
 final class LogScenarios {
     private static final int PARTITIONS = 2;
@@ -45,13 +46,14 @@ final class LogScenarios {
     private final Session s;
     private final String topic;
     /**
-     * Whether the logs may get transactions. Fetches then have no small limits, and no transaction follows an open one:
-     * Kafka's markers are smaller, and it names aborted transactions beyond the records that it returns.
+     * Whether the logs may get transactions. If so, fetches use no small size limits, because Kafka's markers are
+     * smaller than raftlog's. Also, no transaction follows an open one, because Kafka lists aborted transactions beyond
+     * the records that it returns.
      */
     private final boolean transactional;
     /** The leader epochs that each partition has had, oldest first. The brokers number them differently. */
     private final List<List<Integer>> epochs = List.of(new ArrayList<>(), new ArrayList<>());
-    /** The offsets that each partition would have if no write were refused. */
+    /** The end offset that each partition would have if no write were refused. */
     private final long[] ends = new long[PARTITIONS];
 
     private final Uuid topicId;
@@ -279,7 +281,10 @@ final class LogScenarios {
         return MemoryRecords.withRecords(Compression.NONE, Batches.records(s, batchSize(s.between(1, 3))));
     }
 
-    /** No trim may split a batch from an open transaction on: Kafka's last stable offset would be a deleted one. */
+    /**
+     * Once a transaction is left open, batches have one record, so that no trim splits a batch. Otherwise Kafka's last
+     * stable offset would be a deleted offset.
+     */
     private int batchSize(int records) {
         return leftOpen ? 1 : records;
     }
@@ -296,7 +301,7 @@ final class LogScenarios {
         return Batches.produce(s, topic, partition, records);
     }
 
-    /** Names no partition twice: Kafka would silently drop a batch. */
+    /** A random produce request. It names no partition twice, because Kafka would silently drop one of the batches. */
     private ProduceRequestData produce() {
         var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(s.mostly(30_000, 0, -1));
         Set<List<Object>> named = new LinkedHashSet<>();
@@ -357,7 +362,7 @@ final class LogScenarios {
         return new ListOffsetsRequestData().setReplicaId(-1).setTopics(topics);
     }
 
-    /** Requests the largest timestamp only while no record is deleted: Kafka would name a deleted one. */
+    /** Asks for the largest timestamp only while no record is deleted, because Kafka could return a deleted record. */
     private ListOffsetsPartition listOffsetsPartition() {
         int partition = partition();
         long timestamp = s.oneIn(2)

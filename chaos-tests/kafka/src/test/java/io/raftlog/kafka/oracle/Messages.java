@@ -74,7 +74,10 @@ final class Messages {
         }
     }
 
-    /** A fetch response has an entry for each run of partitions of a topic, so its entries depend on their order. */
+    /**
+     * Merges the entries of each topic. A fetch response has one entry for each consecutive run of a topic's
+     * partitions, so the entries would depend on the order of the partitions.
+     */
     private static FetchResponseData byTopic(FetchResponseData response) {
         Map<List<Object>, FetchableTopicResponse> topics = new LinkedHashMap<>();
         FetchResponseData merged = response.duplicate();
@@ -163,7 +166,7 @@ final class Messages {
         return fields;
     }
 
-    /** By the field's name in lower case, without underscores. */
+    /** The types of the fields in this version, by field name in lower case without underscores. */
     private static Map<String, Type> types(Message message, short version) throws ReflectiveOperationException {
         Schema[] schemas = (Schema[]) message.getClass().getField("SCHEMAS").get(null);
         Map<String, Type> types = new HashMap<>();

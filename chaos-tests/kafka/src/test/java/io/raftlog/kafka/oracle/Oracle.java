@@ -28,9 +28,9 @@ final class Oracle implements AutoCloseable {
     private static final int MAX_LINE_LENGTH = 1_500;
 
     /**
-     * The first exchange of a run with differences that are not in the list.
+     * The first exchange of a run that has differences which are not in {@code differences.yaml}.
      *
-     * @param summary the same for runs that show the same fault
+     * @param summary a text that is equal for all runs that show the same defect
      * @param report the differences, and all exchanges up to them
      */
     record Mismatch(String summary, String report) {}
@@ -125,7 +125,7 @@ final class Oracle implements AutoCloseable {
             try {
                 scenario.script.accept(session);
             } catch (RuntimeException | AssertionError e) {
-                // An earlier difference is usually the cause, and says more.
+                // Compare the exchanges anyway: an earlier difference is usually the cause, and is more informative.
                 failure = e;
             }
             session.calls().forEach(Connection.Call::get);
@@ -160,7 +160,7 @@ final class Oracle implements AutoCloseable {
         return Collections.unmodifiableSet(compared.getOrDefault(scenario, Set.of()));
     }
 
-    /** The matches of the list that no run has needed so far. */
+    /** The patterns of {@code differences.yaml} that no run has matched so far. */
     List<Match> unusedMatches() {
         return KnownDifference.ALL.stream()
                 .flatMap(known -> known.matches().stream())
@@ -172,7 +172,7 @@ final class Oracle implements AutoCloseable {
     public void close() {
         try (kafka;
                 raftlog) {
-            // Closes both, also if one fails.
+            // The try statement closes both brokers, even if closing one fails.
         }
     }
 }

@@ -45,7 +45,7 @@ final class ProducerScenarios {
     private final String topic;
     /** Null for an idempotent producer. */
     private final String transactionalId;
-    /** Whether it speaks the second version of the transaction protocol (KIP-890). */
+    /** Whether the producer uses the second version of the transaction protocol (KIP-890). */
     private final boolean second;
 
     private final List<Sent> sent = new ArrayList<>();
@@ -128,7 +128,9 @@ final class ProducerScenarios {
         s.send(new DescribeTransactionsRequestData().setTransactionalIds(List.of(s.name("txn"), s.name("a b/\u00fc"))));
     }
 
-    /** What brokers send each other, and an operator's abort. */
+    /**
+     * Sends the transaction requests that brokers send each other, and that an operator uses to abort a transaction.
+     */
     static void markers(Session s) {
         var producer = new ProducerScenarios(s, s.name("txn"), false);
         producer.addPartitions(List.of(0));
@@ -212,8 +214,8 @@ final class ProducerScenarios {
         int count = s.between(1, 3);
         int sequence = Math.max(0, sequences[partition] + rarely(0, -1, -2, 1, 100));
         short with = (short) Math.max(0, anyEpoch());
-        // A partition that is ahead of the coordinator refuses later batches, and only raftlog then writes a marker
-        // there.
+        // A transactional producer's non-transactional batch never has a newer epoch. The partition would be ahead of
+        // the coordinator and refuse later batches, and only raftlog would then write a marker there.
         short outside = transactionalId == null ? with : (short) Math.max(0, Math.min(with, epoch));
         MemoryRecords records = transactionalId == null || s.oneIn(20)
                 ? MemoryRecords.withIdempotentRecords(
@@ -229,7 +231,7 @@ final class ProducerScenarios {
 
     private void retry() {
         if (!sent.isEmpty()) {
-            // Kafka recognizes fewer old batches than raftlog.
+            // Retry only one of the last three batches, because Kafka detects fewer old duplicates than raftlog.
             send(s.anyOf(sent.subList(Math.max(0, sent.size() - 3), sent.size())));
         }
     }
@@ -345,7 +347,10 @@ final class ProducerScenarios {
         return (short) (epoch + rarely(0, -1, -1, 1));
     }
 
-    /** A request has several fields, and most requests must succeed for a run to get anywhere. */
+    /**
+     * Returns an edge value only one time in twelve. A request has several such fields, and most requests must succeed
+     * for a run to make progress.
+     */
     @SafeVarargs
     @SuppressWarnings("varargs")
     private <T> T rarely(T usual, T... edges) {

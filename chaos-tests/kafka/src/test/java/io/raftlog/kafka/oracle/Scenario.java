@@ -52,10 +52,10 @@ enum Scenario {
     TRANSACTION_MARKERS(5, ProducerScenarios::markers),
     ;
 
-    /** How often it runs, relative to the others: 10 for a usual one, 1 for one that takes seconds. */
+    /** The scenario's relative frequency: 10 for a usual one, 1 for one that takes seconds. */
     final int weight;
 
-    @SuppressWarnings("ImmutableEnumChecker") // References to static methods.
+    @SuppressWarnings("ImmutableEnumChecker") // The scripts are references to static methods.
     final Consumer<Session> script;
 
     Scenario(int weight, Consumer<Session> script) {

@@ -37,7 +37,7 @@ final class Session implements AutoCloseable {
 
     private static final int TIMEOUT_MS = 30_000;
 
-    /** For requests that are not compared. */
+    /** The broker of this session. Requests that are sent through it directly are not compared. */
     final Broker broker;
 
     final SplittableRandom random;
@@ -65,7 +65,7 @@ final class Session implements AutoCloseable {
         return prefix + suffix;
     }
 
-    /** One of these, which may be null. */
+    /** A random one of the choices, which may include null. */
     @SafeVarargs
     final <T> T anyOf(T... choices) {
         return choices[random.nextInt(choices.length)];
@@ -85,7 +85,7 @@ final class Session implements AutoCloseable {
         return random.nextInt(chances) == 0;
     }
 
-    /** Both bounds are inclusive. */
+    /** A random number from {@code min} to {@code max}, both inclusive. */
     int between(int min, int max) {
         return random.nextInt(min, max + 1);
     }
@@ -121,7 +121,7 @@ final class Session implements AutoCloseable {
     }
 
     /**
-     * For several requests in flight, and for those that wait for each other. All requests on this connection are
+     * A named connection, for pipelined requests and for requests that wait for each other. All requests on it are
      * compared.
      */
     Connection connection(String name) {
@@ -146,7 +146,7 @@ final class Session implements AutoCloseable {
                 topic.configs().add(new CreatableTopicConfig().setName(key).setValue(value)));
         var request = new CreateTopicsRequestData().setTimeoutMs(TIMEOUT_MS);
         request.topics().add(topic);
-        // Later versions respond with all settings, which is the subject of another scenario.
+        // Use version 4: later versions return all settings, which another scenario compares.
         send(request, 4);
         describe(topic.name());
         return topic.name();

@@ -70,7 +70,10 @@ final class StreamsGroupScenarios {
         }
     }
 
-    /** Each heartbeat is the first of its group, and most have a fault. The source is missing, so no topic is created. */
+    /**
+     * Each heartbeat is the first of its group, and most are invalid. The source topic does not exist, so no internal
+     * topic is created.
+     */
     static void invalidHeartbeats(Session s) {
         for (int attempt = 0; attempt < 12; attempt++) {
             var request = joinRequest(s, s.name("g" + attempt), "member");

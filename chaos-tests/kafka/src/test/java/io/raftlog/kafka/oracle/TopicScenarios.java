@@ -39,7 +39,7 @@ final class TopicScenarios {
         for (int i = 0; i < 4; i++) {
             var request = new CreateTopicsRequestData().setTimeoutMs(TIMEOUT_MS).setValidateOnly(s.oneIn(4));
             List<CreatableTopic> topics = s.listOf(0, 3, () -> topic(s));
-            // Kafka checks for collisions with existing topics only, and then creates both.
+            // Avoid colliding names in one request: Kafka checks only against existing topics, and would create both.
             if (topics.stream().anyMatch(topic -> topic.name().equals(s.name("c.d")))) {
                 topics.removeIf(topic -> topic.name().equals(s.name("c_d")));
             }
@@ -116,7 +116,7 @@ final class TopicScenarios {
         String name = name(s);
         var byName = new DeleteTopicState().setName(name);
         var byId = new DeleteTopicState().setTopicId(s.topicId(name));
-        // Kafka shuffles its results, so a malformed entry does not share its name with another.
+        // The malformed entry gets a unique name, because Kafka shuffles its results.
         var both = new DeleteTopicState().setName(s.name("both")).setTopicId(Session.UNKNOWN_TOPIC_ID);
         return s.mostly(s.anyOf(byName, byId), new DeleteTopicState(), both);
     }

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Bugs of appending for Kafka's producers. */
 public final class ProduceBugs {
-    /** So low that the partition of a single node with a fast disk gets busy, too. */
+    /** The limit is so low that even a partition on a single node with a fast disk becomes busy. */
     private static final long BUSY_BYTES = 1 << 20;
 
     private static final Map<PartitionId, AtomicLong> PENDING_BYTES = new ConcurrentHashMap<>();
@@ -22,8 +22,8 @@ public final class ProduceBugs {
     private ProduceBugs() {}
 
     /**
-     * Treats them like producers with sequence numbers: refuses batches while the partition is busy, and accepts later
-     * ones.
+     * Treats producers without idempotence as if they had sequence numbers: refuses a batch while the partition is
+     * busy, but accepts later batches.
      */
     public static List<CompletableFuture<AppendResult.Appended>> refusedIfBusy(
             ProduceHandler handler, PartitionId id, List<ByteBuffer> batches, AppendOrder order) {

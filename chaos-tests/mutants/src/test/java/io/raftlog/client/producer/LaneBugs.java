@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public final class LaneBugs {
     private LaneBugs() {}
 
-    /** Gives a new identity to a batch that may have been appended. */
+    /** Drops the producer identity of a batch that may have been appended, so that its retry gets a new one. */
     public static @Nullable ProducerIdentity noneIfDoubtful(ProducerBatch batch) {
         return batch.isInDoubt() ? null : batch.identity;
     }

@@ -7,7 +7,7 @@ import java.util.List;
 public final class GateBugs {
     private GateBugs() {}
 
-    /** Ignores the other files that say how long the Raft log was: mistakes every shorter log for a torn write. */
+    /** Ignores the other files that record how long the Raft log was, so any shorter log is taken for a torn write. */
     public static List<?> noClaims(GateDecision decision) {
         return List.of();
     }

@@ -25,7 +25,7 @@ public final class RaftBugs {
         return CompletableFuture.completedFuture(null);
     }
 
-    /** Relies on Ratis, which confirms its leadership only once per commit index. */
+    /** Skips the leadership check and relies on Ratis, which confirms its leadership only once per commit index. */
     public static CompletableFuture<Void> unasked(PeerTransport transport, RaftServer.Division division) {
         return CompletableFuture.completedFuture(null);
     }

@@ -6,7 +6,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 public final class TransportBugs {
     private TransportBugs() {}
 
-    /** Assumes that Ratis votes once in a term. */
+    /** Sends every vote, trusting Ratis to vote only once in a term. */
     public static boolean anyVoteMayBeSent(PeerCalls calls, RequestVoteRequestProto request) {
         return true;
     }

@@ -17,7 +17,9 @@ final class AckTimes {
     private long faultNanos;
     private long doneNanos;
 
-    /** All times are values of {@link System#nanoTime()}; partitions that did not acknowledge yet count from now. */
+    /**
+     * All times are values of {@link System#nanoTime()}. The first gap of each partition begins at {@code nowNanos}.
+     */
     AckTimes(int partitions, long nowNanos) {
         lastNanos = new long[partitions];
         maxGapNanos = new long[partitions];
@@ -41,7 +43,7 @@ final class AckTimes {
         doneNanos = NONE;
     }
 
-    /** The fault is in effect. A partition has resumed once it acknowledges a record that is sent from now on. */
+    /** Marks that the fault has taken effect. A partition has resumed once it acknowledges a record sent after this. */
     synchronized void faultDone(long nowNanos) {
         doneNanos = nowNanos;
     }
@@ -50,7 +52,7 @@ final class AckTimes {
         return firstAfterFaultNanos[partition] != NONE;
     }
 
-    /** From the beginning of the fault to the acknowledgement of a record sent after it. */
+    /** The time from the beginning of the fault until the partition acknowledged a record that was sent after it. */
     synchronized Duration resumedAfter(int partition) {
         return Duration.ofNanos(firstAfterFaultNanos[partition] - faultNanos);
     }

@@ -72,7 +72,8 @@ class ClusterBench {
     }
 
     /**
-     * {@code raftlog.bench.kind}: leader or follower is killed, or pause: a leader's process is stopped for a while.
+     * Measures failovers. {@code raftlog.bench.kind} selects the fault: {@code leader} or {@code follower} kills such a
+     * node, and {@code pause} suspends a leader's process for a while.
      */
     @Test
     void failover() throws Exception {
@@ -101,7 +102,7 @@ class ClusterBench {
 
     @Test
     void groups() throws Exception {
-        // First, so that there are records whose offsets can be committed.
+        // The rebalance benchmark runs first, because it writes the records whose offsets are committed below.
         RebalanceBench.Result rebalance = new RebalanceBench(client, topic).run(MEMBERS, RATE, RUNS);
         CommitBench commits = new CommitBench(client, topic);
 

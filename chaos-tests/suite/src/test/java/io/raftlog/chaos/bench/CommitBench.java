@@ -10,8 +10,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * Commits offsets as fast as the coordinator responds, from several groups with one member and one commit in flight
- * each.
+ * Commits offsets as fast as the coordinator responds. Each of several groups has one member with one commit in flight.
  */
 public final class CommitBench {
     private final RaftlogClient client;

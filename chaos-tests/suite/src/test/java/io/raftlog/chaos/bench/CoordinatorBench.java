@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kills the node that leads the metadata, and so coordinates all groups, repeatedly while a member commits, and
- * measures when the metadata has a leader and when a commit is acknowledged again.
+ * Repeatedly kills the metadata leader, which is also the group coordinator, while a member commits. Measures how long
+ * it takes until the metadata has a new leader, and until a commit is acknowledged again.
  *
  * <p>Confined to one thread; uses one more for committing.
  */
@@ -33,9 +33,9 @@ public final class CoordinatorBench {
     private final Topic topic;
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private volatile boolean committing = true;
-    /** When the newest acknowledged commit was begun, as of {@link System#nanoTime()}. */
+    /** When the latest acknowledged commit was sent, from {@link System#nanoTime()}. */
     private volatile long begunNanos;
-    /** When it was acknowledged. */
+    /** When the latest acknowledgement of a commit arrived, from {@link System#nanoTime()}. */
     private volatile long acknowledgedNanos;
 
     public CoordinatorBench(LocalCluster cluster, RaftlogClient client, Topic topic) {
@@ -51,7 +51,10 @@ public final class CoordinatorBench {
      * @param commitMs from the kill until a commit that was begun after it is acknowledged
      */
     public record Run(int node, double leaderMs, double commitMs) {
-        /** From the election to the commit; 0 if the commit was acknowledged before the new leader was observed. */
+        /**
+         * The time from the election to the commit; 0 if the commit was acknowledged before the new leader was
+         * observed.
+         */
         public double coordinatorMs() {
             return Math.max(0, commitMs - leaderMs);
         }
@@ -131,7 +134,7 @@ public final class CoordinatorBench {
         return leader.isPresent() && leader.getAsInt() != victim;
     }
 
-    /** Returns the node that leads the metadata, when all are ready. */
+    /** Waits until all nodes are ready, and returns the metadata leader. */
     private int awaitHealth() throws InterruptedException, TimeoutException {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (true) {

@@ -67,7 +67,7 @@ public final class FailoverBench {
     private final AtomicReference<@Nullable Throwable> firstFailure = new AtomicReference<>();
     private volatile boolean writing = true;
 
-    /** @param writers whose pause is measured */
+    /** @param writers the client library whose producer is measured */
     public FailoverBench(LocalCluster cluster, RaftlogClient client, ClientLibrary writers, Topic topic, Plan plan) {
         this.cluster = cluster;
         this.writers = writers;
@@ -157,7 +157,9 @@ public final class FailoverBench {
         return possible.get(run % possible.size());
     }
 
-    /** Waits until the preferred leader of every partition leads it and has all followers; returns the leaders. */
+    /**
+     * Waits until every partition is led by its preferred leader and all followers have caught up; returns the leaders.
+     */
     private int[] awaitHealth() throws InterruptedException, TimeoutException {
         int[] leaders = new int[topic.partitions().size()];
         await("the cluster to be healthy", () -> {

@@ -6,15 +6,16 @@ import java.util.List;
 /**
  * The result of a {@link FailoverBench}.
  *
- * @param runMs until all partitions that the node led were written again, one value for each run
- * @param partitionMs the same for each such partition
+ * @param runMs the time until all partitions that the node led accepted writes again; one value per run
+ * @param partitionMs the time until a partition that the node led accepted writes again; one value per partition and
+ *     run
  * @param othersGapMs the longest time without an acknowledgement, for each partition that the node did not lead
  */
 public record FailoverResult(List<Run> runs, Spread runMs, Spread partitionMs, Spread othersGapMs) {
     /**
-     * @param node that was killed or paused
+     * @param node the node that was killed or paused
      * @param led how many partitions it led
-     * @param worstMs until the last of them was written again; 0 if it led none
+     * @param worstMs the time until the last of those partitions accepted writes again; 0 if the node led none
      * @param othersGapMs the longest time without an acknowledgement in a partition that it did not lead
      */
     public record Run(int node, int led, double medianMs, double worstMs, double othersGapMs) {}

@@ -18,7 +18,8 @@ import java.util.function.IntConsumer;
 public final class IdleGroupsBench {
     private static final int CONCURRENCY = 16;
     /**
-     * A leaving member cancels its fetches, and a node closes connections with a thousand cancellations in ten seconds.
+     * The rate is limited because a leaving member cancels its fetches, and a node closes a connection that has a
+     * thousand cancellations in ten seconds.
      */
     private static final double GROUPS_PER_SECOND = 25;
 
@@ -33,15 +34,15 @@ public final class IdleGroupsBench {
     /**
      * The result of the benchmark.
      *
-     * @param without cores that all nodes together used before there were groups
-     * @param with the same with the groups
+     * @param without the CPU cores that all nodes together used before the groups existed
+     * @param with the CPU cores that all nodes together used with the groups
      */
     public record Result(int groups, double seconds, double without, double with) {}
 
     /**
-     * Empty if the nodes do not run on this machine.
+     * Runs the benchmark. Returns empty if the nodes do not run on this machine.
      *
-     * @param duration of each of the two samples
+     * @param duration the length of each of the two CPU samples
      * @param progress called periodically with the number of groups
      */
     public Optional<Result> run(int groups, Duration duration, IntConsumer progress) throws InterruptedException {
@@ -67,7 +68,7 @@ public final class IdleGroupsBench {
         }
     }
 
-    /** Groups that had a member, which committed and left. */
+    /** Creates groups without members: in each, one member joins, commits and leaves. */
     private List<GroupCommitter> createGroups(int count, ExecutorService threads) {
         List<CompletableFuture<GroupCommitter>> joining = new ArrayList<>();
         for (int i = 0; i < count; i++) {

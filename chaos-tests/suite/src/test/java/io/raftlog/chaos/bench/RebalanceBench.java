@@ -41,7 +41,7 @@ public final class RebalanceBench {
     /**
      * The result of the benchmark.
      *
-     * @param members including the new one
+     * @param members the number of members, including the new one
      * @param settledMs the time that each join took
      * @param movedPauseMs for how long a partition that moved delivered no records
      * @param othersGapMs the longest gap of each other partition
@@ -177,7 +177,10 @@ public final class RebalanceBench {
             return owner;
         }
 
-        /** Adds the pause, in milliseconds, to those of partitions that moved, or the longest gap to the others'. */
+        /**
+         * Ends the measurement. Adds the pause to {@code pauses} if the partition moved, and otherwise its longest gap
+         * to {@code gaps}, in milliseconds.
+         */
         synchronized void result(List<Double> pauses, List<Double> gaps) {
             measuring = false;
             if (moved) {

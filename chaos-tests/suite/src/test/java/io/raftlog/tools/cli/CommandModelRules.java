@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
 
-/** What holds for every command. */
+/** Rules that every CLI command must follow. */
 class CommandModelRules {
     private final List<CommandLine> commands = all(Main.commandLine(Stdio.ofProcess()));
 
@@ -46,7 +46,10 @@ class CommandModelRules {
                         assertThat(command.getUsageMessage()).as(name(command)).contains("Usage: " + name(command)));
     }
 
-    /** Commands that only add something cannot harm data, and local commands name their directory. */
+    /**
+     * A command with a dry run must name the cluster that it changes. Commands that only add something are exempt,
+     * because they cannot harm data. Local commands name their directory instead.
+     */
     @Test
     void whatCanBeTriedFirstNamesTheClusterThatItChanges() {
         Set<String> adding = Set.of("raftlog produce", "raftlog topic produce", "raftlog topic create");

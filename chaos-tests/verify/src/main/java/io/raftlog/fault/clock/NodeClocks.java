@@ -71,12 +71,12 @@ public final class NodeClocks {
         }
     }
 
-    /** The clock of a process that is started like a node. */
+    /** Reads the clock of a process that preloads the clock library, as a node does. */
     private static long epochSeconds(NodePreload preload) {
         return Long.parseLong(SystemTool.run(preload.environment(), List.of("date", "+%s")));
     }
 
-    /** Gives each of these nodes a clock from its next start on. It shows the machine's time at first. */
+    /** Gives each of these nodes its own clock from its next start on. The clock begins at the machine's time. */
     public static NodeClocks install(Map<Integer, NodePreload> nodes) {
         nodes.values().forEach(NodeClocks::install);
         return new NodeClocks(Map.copyOf(nodes));
@@ -110,7 +110,7 @@ public final class NodeClocks {
         nodes.keySet().forEach(node -> set(node, Duration.ZERO));
     }
 
-    /** A single write of eight bytes, because running processes have mapped the file. */
+    /** Overwrites the offset in place with one write of eight bytes, because running processes have mapped the file. */
     private static void set(NodePreload preload, Duration ahead) {
         ByteBuffer nanos = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.nativeOrder());
         nanos.putLong(ahead.toNanos()).flip();

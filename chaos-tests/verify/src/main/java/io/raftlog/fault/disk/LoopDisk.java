@@ -18,7 +18,8 @@ import java.util.Optional;
  */
 public final class LoopDisk implements AutoCloseable {
     /**
-     * {@code EXT4_IOC_SHUTDOWN} with {@code EXT4_GOING_FLAGS_NOLOGFLUSH}: immediately, and without writing the journal.
+     * Shuts file systems down at once, without writing their journals: {@code EXT4_IOC_SHUTDOWN} with
+     * {@code EXT4_GOING_FLAGS_NOLOGFLUSH}.
      */
     private static final String SHUTDOWN_SCRIPT = """
             import fcntl, os, struct, sys
@@ -27,7 +28,7 @@ public final class LoopDisk implements AutoCloseable {
             """;
 
     private static final List<String> PROGRAMS = List.of("mkfs.ext4", "mount", "umount", "fallocate", "python3");
-    /** The last part, which the file system may need for itself, is filled in small steps. */
+    /** The last free bytes are filled in small steps, because the file system may need some of them for itself. */
     private static final long TAIL_BYTES = 8 << 20;
 
     private final Path image;
@@ -169,7 +170,7 @@ public final class LoopDisk implements AutoCloseable {
         delete("filler");
     }
 
-    /** Deletes the space that a node reserves for a full disk. */
+    /** Deletes the node's ballast file, which reserves space for the case that the disk fills up. */
     public void deleteBallast() {
         delete("ballast");
     }

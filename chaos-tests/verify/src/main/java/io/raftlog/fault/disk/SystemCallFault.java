@@ -21,7 +21,8 @@ public final class SystemCallFault implements AutoCloseable {
     }
 
     /**
-     * Why this is not possible on this machine; empty if it is. Probed once, by tracing a process that does nothing.
+     * Why system call faults cannot be injected on this machine; empty if they can. The first call finds out by tracing
+     * an idle process.
      */
     public static Optional<String> unavailable() {
         return Probe.UNAVAILABLE;
@@ -47,7 +48,7 @@ public final class SystemCallFault implements AutoCloseable {
         }
     }
 
-    /** @param fault as {@code fdatasync:error=EIO}; see strace(1), {@code -e inject} */
+    /** @param fault an argument for strace's {@code -e inject}, such as {@code fdatasync:error=EIO} */
     public static SystemCallFault inject(long pid, String fault) {
         try {
             Process strace = new ProcessBuilder(

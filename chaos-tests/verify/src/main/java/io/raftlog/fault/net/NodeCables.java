@@ -26,7 +26,7 @@ public final class NodeCables implements AutoCloseable {
 
     private static final AtomicInteger NUMBERS = new AtomicInteger();
     private static final List<String> PROGRAMS = List.of("ip", "nsenter");
-    /** Within 10.0.0.0/8, in a range that is hardly ever used. */
+    /** A rarely used range within 10.0.0.0/8. */
     private static final String SUBNET_PREFIX = "10.213.";
 
     private static final int SUBNET_COUNT = 256;
@@ -97,7 +97,7 @@ public final class NodeCables implements AutoCloseable {
         SystemTool.run("ip", "link", "set", name, "up");
         for (int node = 1; node <= nodes; node++) {
             String namespace = cable(node);
-            // Recorded first, so that it is removed even after an interruption.
+            // Record the namespace before creating it, so that it is removed even after an interruption.
             places.put(node, new NodePlace(net + node, Optional.of(namespace)));
             SystemTool.run("ip", "netns", "add", namespace);
             SystemTool.run(
@@ -115,12 +115,12 @@ public final class NodeCables implements AutoCloseable {
         return name + "-" + node;
     }
 
-    /** Where the nodes have to run, by number; empty without cables. */
+    /** The address and namespace of each node, by node id; empty for {@link #NONE}. */
     public Map<Integer, NodePlace> places() {
         return Map.copyOf(places);
     }
 
-    /** This machine's address for the nodes; empty for {@link #NONE}. */
+    /** The address at which the nodes reach this machine; empty for {@link #NONE}. */
     public Optional<String> host() {
         return net.isEmpty() ? Optional.empty() : Optional.of(net + HOST_NUMBER);
     }
@@ -139,7 +139,7 @@ public final class NodeCables implements AutoCloseable {
         places.keySet().forEach(this::plug);
     }
 
-    /** Removes everything. No process may run in the namespaces any more. */
+    /** Removes the cables, the namespaces and the bridge. No process may still run in the namespaces. */
     @Override
     public void close() {
         if (name.isEmpty()) {
@@ -152,7 +152,7 @@ public final class NodeCables implements AutoCloseable {
                 .toList();
         List<Runnable> steps = new ArrayList<>();
         for (int node : places.keySet()) {
-            // Before the namespace, whose removal would delete the cable only later, in the background.
+            // Delete the cable explicitly: removing its namespace would delete it only asynchronously.
             if (links.contains(" " + cable(node) + "@")) {
                 steps.add(() -> SystemTool.run("ip", "link", "del", cable(node)));
             }

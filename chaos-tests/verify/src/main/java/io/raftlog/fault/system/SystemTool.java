@@ -28,7 +28,7 @@ public final class SystemTool {
                 .anyMatch(folder -> Files.isExecutable(Path.of(folder, program)));
     }
 
-    /** Why something that needs root and these programs is not possible; empty if it is. */
+    /** Why {@code what}, which needs root and these programs, is not possible here; empty if it is possible. */
     public static Optional<String> missingFor(String what, List<String> programs) {
         String user = System.getProperty("user.name");
         return "root".equals(user)
@@ -53,7 +53,7 @@ public final class SystemTool {
         return run(TIMEOUT, environment, command);
     }
 
-    /** @param timeout after which the program is killed, and this throws */
+    /** @param timeout how long the program may run before it is killed and this method throws */
     static String run(Duration timeout, Map<String, String> environment, List<String> command) {
         var builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().putAll(environment);
@@ -76,7 +76,7 @@ public final class SystemTool {
             throws IOException, InterruptedException {
         long until = System.nanoTime() + timeout.toNanos();
         process.getOutputStream().close();
-        // On another thread, because reading the output of a hanging program would hang, too.
+        // Read the output on another thread, because the read would block forever if the program hangs.
         var output = new FutureTask<>(() -> new String(process.getInputStream().readAllBytes(), UTF_8).strip());
         DaemonThreads.start("output of " + command, output);
         try {

@@ -123,7 +123,7 @@ public final class DemoCommand extends Subcommand {
         }
     }
 
-    /** After a failure, data and logs are kept for inspection. */
+    /** Ends the demo's use of the cluster. After a failure, data and logs are kept for inspection. */
     private void finish(TemporaryResource<LocalCluster> cluster, boolean passed) {
         if (keep) {
             cluster.finish(kept -> {

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  * <p>Thread-safe.
  */
 final class TemporaryResource<T> {
-    /** Creates the resource. If this fails, it must clean up itself. */
+    /** Creates the resource. A factory that fails must clean up after itself. */
     interface Factory<T> {
         T create() throws IOException;
     }
@@ -28,7 +28,7 @@ final class TemporaryResource<T> {
         this.removal = removal;
     }
 
-    /** An interruption waits for the creation, so the factory should be fast. */
+    /** Creates the resource. Ctrl-C takes effect only after the factory has returned, so the factory should be fast. */
     static <T> TemporaryResource<T> of(Factory<T> factory, Consumer<T> removal) throws IOException {
         TemporaryResource<T> temporary = new TemporaryResource<>(removal);
         temporary.create(factory);
@@ -56,7 +56,7 @@ final class TemporaryResource<T> {
         }
     }
 
-    /** Throws after the resource was removed. */
+    /** Returns the resource; throws if it was already removed. */
     T get() {
         Optional<T> current;
         synchronized (this) {
@@ -110,7 +110,7 @@ final class TemporaryResource<T> {
         }
     }
 
-    /** The process is being interrupted: further output would be about a resource that is gone. */
+    /** Blocks until the JVM exits after a signal, so that nothing more is printed about a resource that is gone. */
     private static void awaitExit() {
         try {
             new CountDownLatch(1).await();

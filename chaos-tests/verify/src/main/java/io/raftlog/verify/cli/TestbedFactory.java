@@ -53,13 +53,13 @@ record TestbedFactory(
             return testbed;
         } catch (RuntimeException e) {
             boolean portConflict = e instanceof LocalClusterException local && local.isAboutPorts();
-            // A retry on other ports needs no files; after other failures they are kept for inspection.
+            // Remove the files after a port conflict, which is retried. After other failures, keep them for inspection.
             testbed.finish(portConflict ? TestbedFactory::remove : this::keep);
             throw e;
         }
     }
 
-    /** Cleans up if a part of it cannot be created. */
+    /** Creates the testbed. If a step fails, removes what the earlier steps created. */
     private Testbed create(int firstPort) throws IOException {
         Deque<Closeable> created = new ArrayDeque<>();
         try {
@@ -78,7 +78,7 @@ record TestbedFactory(
             Testbed testbed = anyAvailableFault(FaultKind::needsDisks)
                     ? Testbed.withDisks(cluster, seed, directory.resolve("disks"), cables)
                     : Testbed.withCables(cluster, seed, cables);
-            // This also destroys the cluster.
+            // Replace the cluster's cleanup step, because destroying the testbed also destroys the cluster.
             created.pop();
             created.push(testbed::destroy);
             upgradeFrom.ifPresent(old -> {
@@ -126,7 +126,7 @@ record TestbedFactory(
         notices.accept("data and logs of the nodes are kept in " + directory(testbed));
     }
 
-    /** The directory that contains everything. */
+    /** The temporary directory that contains all files of the testbed. */
     private static Path directory(Testbed testbed) {
         Path parent = testbed.cluster().root().getParent();
         if (parent == null) {
@@ -137,8 +137,8 @@ record TestbedFactory(
     }
 
     /**
-     * Shortens the session timeout: with Kafka's 45 seconds, no member of its consumer protocol would expire during a
-     * fault.
+     * The settings of all nodes, with a shorter session timeout for KIP-848 groups: with Kafka's default of 45 seconds,
+     * no member would expire during a fault.
      */
     private Map<String, String> nodeConfig() {
 

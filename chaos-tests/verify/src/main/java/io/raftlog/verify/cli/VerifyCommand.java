@@ -53,12 +53,12 @@ public final class VerifyCommand extends Subcommand {
     private static final String DEFAULT_FAULTS = "kill,pause,restart,cut,one-way,slow,flap";
     private static final int MIN_NODES = 3;
     private static final int MAX_NODES = 5;
-    /** More operations than this would take too long to check. */
+    /** A history with more sends than this would take too long to check. */
     private static final double MAX_SENDS = 400_000;
 
     private static final double DEFAULT_RATE = 400;
 
-    /** With these settings, retention and compaction run between two faults, and during them. */
+    /** Intervals so short that retention and compaction run both between faults and during them. */
     private static final Map<String, String> SHORT_INTERVALS =
             Map.of("retention.check.interval.ms", "1000", "compaction.check.interval.ms", "1000");
 

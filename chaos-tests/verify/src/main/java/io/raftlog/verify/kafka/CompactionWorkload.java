@@ -12,8 +12,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
- * Values and tombstones for a topic that is compacted all the time. Each key is in use for a few rounds only, so no
- * later record can hide a compaction bug.
+ * Writes values and tombstones to a topic that is compacted continuously. Each key is written for a few rounds only, so
+ * that no later record can hide a compaction bug.
  */
 final class CompactionWorkload extends TopicWorkload {
     private static final String TOMBSTONES = "tombstones";
@@ -26,7 +26,7 @@ final class CompactionWorkload extends TopicWorkload {
     private static final int MAX_PADDING = 300;
     private static final Duration MAX_PAUSE = Duration.ofSeconds(3);
 
-    /** Several times the interval at which a cleaner with default settings runs. */
+    /** How long to wait for compaction: several times the cleaner's default interval. */
     private static final Duration CLEANER_TIMEOUT = Duration.ofMinutes(1);
 
     private static final Duration CLEANER_POLL = Duration.ofSeconds(2);
@@ -36,7 +36,7 @@ final class CompactionWorkload extends TopicWorkload {
             TopicConfig.SEGMENT_MS_CONFIG, "1000",
             TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG, "3000",
             TopicConfig.MIN_CLEANABLE_DIRTY_RATIO_CONFIG, "0.01",
-            // Longer than a scan may take.
+            // Tombstones must be kept for longer than a scan may take.
             TopicConfig.DELETE_RETENTION_MS_CONFIG, "40000");
 
     private final RecordedTopic topic;
@@ -57,13 +57,13 @@ final class CompactionWorkload extends TopicWorkload {
         pause(MAX_PAUSE);
     }
 
-    /** Writes until a scan shows that compaction has happened. The last scan counts. */
+    /** Writes and scans until a scan shows that compaction has removed records. Only the last scan counts. */
     @Override
     void lastRound() throws InterruptedException {
         long deadline = System.nanoTime() + CLEANER_TIMEOUT.toNanos();
         long kept = topic.isUsable() ? topic.scan() : 0;
         while (kept >= acknowledged && System.nanoTime() - deadline < 0) {
-            // Kafka closes a segment only when a record follows.
+            // Kafka rolls the active segment only when another record arrives.
             write();
             Thread.sleep(CLEANER_POLL.toMillis());
             kept = topic.scan();

@@ -11,8 +11,9 @@ import org.apache.kafka.common.config.TopicConfig;
 
 /**
  * A quiet topic whose records are deleted while its groups have no members, so that their committed offsets and leader
- * epochs point to records that are gone. One group has Kafka's default reset policy, {@code latest}, and reads in every
- * round. The other has {@code earliest} and misses some rounds, so the log start passes its offsets.
+ * epochs point to records that are gone. One group uses Kafka's default reset policy, {@code latest}, and reads in
+ * every round. The other uses {@code earliest} and skips some rounds, so the log start offset moves past its committed
+ * offsets.
  */
 final class DeletionWorkload extends TopicWorkload {
     /** What deletes the records. */

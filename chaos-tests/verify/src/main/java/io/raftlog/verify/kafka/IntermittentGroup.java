@@ -23,7 +23,7 @@ import org.apache.kafka.common.TopicPartition;
 final class IntermittentGroup {
     static final String READ = "read";
 
-    /** Counts pauses after which the first record had a different leader epoch than the last one before it. */
+    /** Counts how often the member resumed with a record of another leader epoch than the last record it had read. */
     static final String NEW_LEADER = "resumed under a new leader";
 
     /** @param committed the positions of the member when it left, by partition */
@@ -35,7 +35,7 @@ final class IntermittentGroup {
     private final String group;
     private final Map<io.raftlog.model.TopicPartition, Integer> leaderEpochs = new HashMap<>();
 
-    /** @param reset its {@code auto.offset.reset} */
+    /** @param reset the group's {@code auto.offset.reset} */
     IntermittentGroup(TopicWorkload workload, RecordedTopic topic, String reset) {
         this.workload = workload;
         this.topic = topic;
@@ -44,7 +44,7 @@ final class IntermittentGroup {
         workload.activity.require(READ);
     }
 
-    /** A new member reads to the end, commits and leaves. */
+    /** Starts a new member, which reads to the end, commits and leaves. */
     Resumed resume() {
         return KafkaFailures.translating(() -> {
             try (Consumer<byte[], byte[]> member = workload.library.member(group, reset)) {

@@ -36,7 +36,7 @@ import org.apache.kafka.common.errors.UnknownTopicIdException;
  * Translates exceptions of Kafka's client to raftlog's error codes, which the checker knows.
  *
  * <p>Kafka's client retries by itself and reports only the last error: an earlier attempt may have had an effect. So
- * nearly every outcome is unknown.
+ * nearly every failure has an unknown outcome.
  */
 final class KafkaFailures {
     private static final Map<Class<? extends Exception>, ErrorCode> REFUSED_BEFORE_SENDING = Map.of(
@@ -66,7 +66,7 @@ final class KafkaFailures {
         UNKNOWN.put(TransactionAbortableException.class, ErrorCode.INVALID_TRANSACTION_STATE);
         UNKNOWN.put(TopicExistsException.class, ErrorCode.TOPIC_EXISTS);
         UNKNOWN.put(UnknownTopicIdException.class, ErrorCode.UNKNOWN_TOPIC);
-        // Too few nodes run for a new topic.
+        // Too few nodes are running to create the topic.
         UNKNOWN.put(InvalidReplicationFactorException.class, ErrorCode.INVALID_REPLICATION_FACTOR);
         UNKNOWN.put(KafkaStorageException.class, ErrorCode.STORAGE_FULL);
         UNKNOWN.put(RetriableException.class, ErrorCode.TIMED_OUT);

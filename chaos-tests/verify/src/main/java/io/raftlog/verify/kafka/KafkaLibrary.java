@@ -55,7 +55,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 public record KafkaLibrary(String servers, String groupProtocol) implements ClientLibrary {
     private static final int REQUEST_TIMEOUT_SECONDS = 60;
 
-    /** The client's default. */
+    /** The default request timeout of Kafka's client. */
     private static final long REQUEST_TIMEOUT_MS = 30_000;
 
     /** The session timeout: how long a group waits for a member that has crashed. */
@@ -65,7 +65,7 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
 
     @Override
     public RecordSender sender(Duration deliveryTimeout, Duration maxBlock) {
-        // Leaves time for a retry.
+        // The request timeout is less than half the delivery timeout, which leaves time for a retry.
         long requestTimeout = Math.min(REQUEST_TIMEOUT_MS, deliveryTimeout.toMillis() * 2 / 5);
         Map<String, Object> config = new HashMap<>();
         config.put(ProducerConfig.LINGER_MS_CONFIG, LINGER.toMillis());
@@ -110,7 +110,7 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
                 new RecreationWorkload(this, plan, journal, stop)));
         if (plan.copiers() > 0) {
             int number = plan.copiers() + 1;
-            // A member of the group may have no partition in a short run.
+            // Short runs need no commits with offsets, because the copier may never be assigned a partition.
             Activity first = journal.activity("first transaction protocol")
                     .require("commits")
                     .requireEvery(Duration.ofMinutes(3), "commits with offsets");
@@ -185,7 +185,7 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
                 admin -> admin.createTopics(List.of(topic)).all());
     }
 
-    /** A topic without retention, unless the settings have one. */
+    /** A topic with unlimited retention, unless the settings specify a retention time. */
     static NewTopic newTopic(String name, int partitions, int replicas, Map<String, String> settings) {
         Map<String, String> configs = new HashMap<>(settings);
         configs.putIfAbsent(TopicConfig.RETENTION_MS_CONFIG, "-1");

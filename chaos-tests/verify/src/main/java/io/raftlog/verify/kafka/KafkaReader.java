@@ -71,7 +71,7 @@ record KafkaReader(Consumer<byte[], byte[]> consumer) implements RecordReader {
         return read(new TopicPartition(record.topic(), record.partition()), record);
     }
 
-    /** @param partition as the history names it */
+    /** @param partition the record's partition, as the history names it */
     static ReadRecord read(TopicPartition partition, ConsumerRecord<byte[], byte[]> record) {
         return new ReadRecord(
                 partition,

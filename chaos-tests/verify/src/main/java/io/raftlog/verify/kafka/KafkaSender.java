@@ -14,7 +14,9 @@ import org.apache.kafka.common.errors.InvalidTxnStateException;
 import org.apache.kafka.common.errors.OutOfOrderSequenceException;
 import org.apache.kafka.common.errors.TimeoutException;
 
-/** Kafka's producer, with or without transactions. Confined to one thread; callbacks run on the producer's. */
+/**
+ * Kafka's producer, with or without transactions. Confined to one thread; callbacks run on the producer's own thread.
+ */
 final class KafkaSender implements TransactionalSender {
     private final Producer<byte[], byte[]> producer;
     private final boolean transactional;
@@ -32,8 +34,8 @@ final class KafkaSender implements TransactionalSender {
     }
 
     /**
-     * An idempotent producer that closes when the first record fails. Otherwise Kafka's client would take a new epoch
-     * and send the unacknowledged records again with new sequence numbers, and any cluster would write them twice.
+     * An idempotent producer that closes when the first record fails. Otherwise Kafka's client would bump its epoch and
+     * send the unacknowledged records again with new sequence numbers, and any cluster would write them twice.
      */
     static KafkaSender idempotent(Producer<byte[], byte[]> producer) {
         return new KafkaSender(producer, false, () -> {});
@@ -98,7 +100,7 @@ final class KafkaSender implements TransactionalSender {
             try {
                 producer.commitTransaction();
             } catch (InvalidProducerEpochException e) {
-                // The transaction has timed out. Only producers without one must never get this error.
+                // The transaction timed out. A stale epoch is an anomaly only for non-transactional producers.
                 throw new InvalidTxnStateException(e.getMessage());
             }
         });

@@ -29,18 +29,18 @@ import org.apache.kafka.common.errors.InvalidTxnStateException;
 record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable committed) {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
-    /** Shorter than the faults, so that requests are retried while the first attempt is still in flight. */
+    /** This timeout is shorter than the faults, so requests are retried while the first attempt is still in flight. */
     private static final int REQUEST_TIMEOUT_MS = 2_000;
 
-    /** Less than the client's request timeout. */
+    /** This limit is below the client's request timeout, so a commit fails before the client would retry it. */
     private static final int FIRST_PROTOCOL_MAX_BLOCK_MS = 10_000;
 
     enum Protocol {
-        /** What the cluster offers: with KIP-890, an epoch for each transaction. */
+        /** The newest protocol that the cluster offers. With KIP-890, each transaction has its own producer epoch. */
         NEWEST,
         /**
-         * The protocol of clients before Kafka 4.0. A second copy of a commit can end such a producer's next
-         * transaction, in Kafka too. So a producer whose commit gets no response is replaced before it would retry.
+         * The protocol of clients before Kafka 4.0. A duplicate commit request can end the producer's next transaction,
+         * in Kafka too. So a producer whose commit gets no response is replaced before it retries.
          */
         FIRST
     }
@@ -69,8 +69,9 @@ record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable commi
     }
 
     /**
-     * Kafka's client has no setting for the protocol. It changes to KIP-890 when it sees {@code transaction.version}
-     * among features that are newer than the last ones it has seen.
+     * Keeps the producer on the protocol before KIP-890, for which Kafka's client has no setting. The client switches
+     * when it sees {@code transaction.version} in a newer features epoch, so this method sets the last seen epoch to
+     * the maximum.
      */
     private static void ignoreFeatures(KafkaProducer<byte[], byte[]> producer) {
         try {
@@ -112,7 +113,7 @@ record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable commi
         try {
             for (ConsumerRecord<byte[], byte[]> record : records) {
                 for (ProducerRecord<byte[], byte[]> copy : function.apply(KafkaReader.read(record))) {
-                    // If one fails, the transaction cannot be committed.
+                    // The result is ignored: if a send fails, the commit fails too.
                     sender.producer()
                             .send(new org.apache.kafka.clients.producer.ProducerRecord<>(
                                     copy.topic(), copy.partition(), copy.key(), copy.value()));
@@ -121,7 +122,7 @@ record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable commi
             sender.producer().sendOffsetsToTransaction(records.nextOffsets(), consumer.groupMetadata());
             sender.commit();
         } catch (InvalidProducerEpochException e) {
-            // The transaction has timed out. Only producers without one must never get this error.
+            // The transaction timed out. A stale epoch is an anomaly only for non-transactional producers.
             throw new InvalidTxnStateException(e.getMessage());
         }
     }

@@ -29,9 +29,9 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
  * A producer without idempotence that pipelines its requests, as librdkafka does by default. It writes a burst of
- * requests to one connection before it reads the first response, and never retries. Small requests take the codecs in
- * turn; a burst of large ones is more than a partition replicates at once. Each round has a new topic, which is scanned
- * and deleted to free the disks.
+ * requests to one connection before it reads the first response, and never retries. Small requests cycle through the
+ * compression codecs. A burst of large requests has more bytes than a partition replicates at once. Each round has a
+ * new topic, which is scanned and deleted to free the disks.
  */
 final class PipelineWorkload extends TopicWorkload {
     private static final String LARGE = "large requests";
@@ -43,7 +43,7 @@ final class PipelineWorkload extends TopicWorkload {
     private static final int LARGE_BYTES = 900_000;
     private static final Duration MAX_PAUSE = Duration.ofSeconds(3);
 
-    /** @param counter the counter that its acknowledgement increments */
+    /** @param counter the activity counter to increment when the request is acknowledged */
     private record Request(long process, long value, MemoryRecords batch, String counter) {}
 
     private RecordedTopic topic = topic("-0", 1);
@@ -88,7 +88,7 @@ final class PipelineWorkload extends TopicWorkload {
             topics++;
         }
         topic.delete();
-        // A new name, because a request that arrives late names no topic id.
+        // Use a new name: a late Produce request has no topic id, and would reach a new topic of the same name.
         topic = topic.name().endsWith("-" + topics) ? topic : topic("-" + topics, 1);
         topic.create(Map.of());
     }
@@ -163,7 +163,7 @@ final class PipelineWorkload extends TopicWorkload {
                 connection.send(partition(), request.batch());
             }
         } catch (IOException e) {
-            // The node may have responded to some requests before it closed the connection.
+            // The responses are still read: the node may have sent some before it closed the connection.
         }
     }
 

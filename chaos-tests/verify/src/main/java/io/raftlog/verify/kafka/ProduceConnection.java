@@ -36,14 +36,16 @@ final class ProduceConnection implements AutoCloseable {
     private int sent;
     private int received;
 
-    /** Every call fails once the connection is half a minute old: a blocked write has no other timeout. */
+    /**
+     * Connects, and schedules the socket to be closed after 30 seconds, because a blocked write has no other timeout.
+     */
     void connect(Node node) throws IOException {
         CompletableFuture.runAsync(this::close, CompletableFuture.delayedExecutor(LIFETIME_MS, TimeUnit.MILLISECONDS));
         socket.connect(new InetSocketAddress(node.host(), node.port()), CONNECT_TIMEOUT_MS);
         socket.setTcpNoDelay(true);
     }
 
-    /** With {@code acks=all}. Blocks while the node does not read. */
+    /** Sends a batch with {@code acks=all}. Blocks while the node does not read from the connection. */
     void send(TopicPartition partition, MemoryRecords batch) throws IOException {
         var data = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(LIFETIME_MS);
         data.topicData()
@@ -83,7 +85,7 @@ final class ProduceConnection implements AutoCloseable {
         try {
             socket.close();
         } catch (IOException e) {
-            // Nothing more is read or written.
+            // The failure does not matter, because the socket is not used again.
         }
     }
 }

@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The topic of one workload. Its operations are recorded in the history, and throw a {@link RaftlogException} if they
- * fail. Each incarnation is a topic of its own there, {@code name~1}, so a record of a former one is a phantom.
+ * fail. The history names each incarnation as a separate topic, such as {@code name~1}, so the checker reports a record
+ * from an earlier incarnation as a phantom.
  *
  * <p>Confined to one thread.
  */
@@ -80,7 +81,7 @@ final class RecordedTopic {
                 .toList();
     }
 
-    /** Whether its creation was acknowledged, and its deletion has not been requested. */
+    /** Whether the topic's creation was acknowledged, and its deletion has not been requested. */
     boolean isUsable() {
         return usable;
     }
@@ -91,8 +92,9 @@ final class RecordedTopic {
     }
 
     /**
-     * Creates the next incarnation, without retention unless the settings have one. A topic that exists already is
-     * never used, because a producer may have created it with the cluster's defaults: {@link #delete} must come next.
+     * Creates the next incarnation, with unlimited retention unless the settings specify a retention time. Fails if the
+     * topic exists, because a producer may have auto-created it with the cluster's defaults. The caller must then call
+     * {@link #delete}.
      */
     void create(Map<String, String> settings) {
         var topic = KafkaLibrary.newTopic(name, partitionCount, replicas, settings);
@@ -113,7 +115,7 @@ final class RecordedTopic {
 
     /**
      * Deletes the topic by its id, so that a request that arrives late cannot delete the next incarnation. Does nothing
-     * if there is none.
+     * if there is no topic to delete.
      */
     void delete() {
         usable = false;
@@ -201,7 +203,8 @@ final class RecordedTopic {
                         }
                     }));
             if (startMayMove) {
-                // A deletion during the scan would leave a gap in it.
+                // Drop the records below the current log start: a deletion during the scan may have left a gap among
+                // them.
                 logStarts(consumer)
                         .forEach((partition, start) -> reads.getOrDefault(key(partition), new ArrayList<>())
                                 .removeIf(read -> read.offset() < start));
@@ -211,7 +214,7 @@ final class RecordedTopic {
 
     /** Polls until the consumer has all partitions and has reached their present ends. */
     void readToEnd(Consumer<byte[], byte[]> consumer, Poller poller) {
-        // This also keeps the consumer away from a former leader, which may still have a former incarnation.
+        // This query also keeps the consumer away from a former leader, which may still have an earlier incarnation.
         Map<TopicPartition, Long> ends = consumer.endOffsets(partitions());
         long deadline = System.nanoTime() + READ_TIMEOUT.toNanos();
         do {

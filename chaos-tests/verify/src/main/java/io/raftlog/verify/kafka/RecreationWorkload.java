@@ -11,7 +11,8 @@ import org.apache.kafka.common.config.TopicConfig;
 
 /**
  * A topic that is deleted and created again under one name, with one producer and one group throughout. Each
- * incarnation is scanned before it is deleted, and has the next {@code compression.type}.
+ * incarnation is scanned before it is deleted, and the incarnations cycle through the values of
+ * {@code compression.type}.
  */
 final class RecreationWorkload extends TopicWorkload {
     private static final String CREATED = "incarnations";
@@ -20,7 +21,10 @@ final class RecreationWorkload extends TopicWorkload {
     private static final List<String> COMPRESSION_TYPES =
             List.of("producer", "gzip", "snappy", "lz4", "zstd", "uncompressed");
 
-    /** Replicas learn of a deletion after it is acknowledged, in Kafka too. Until then they acknowledge records. */
+    /**
+     * The pause after a deletion. Replicas learn of a deletion only after it is acknowledged, in Kafka too, and keep
+     * acknowledging records until then.
+     */
     private static final Duration AFTER_DELETION = Duration.ofSeconds(2);
 
     private final RecordedTopic topic;
@@ -62,7 +66,7 @@ final class RecreationWorkload extends TopicWorkload {
             topic.create(Map.of(
                     TopicConfig.COMPRESSION_TYPE_CONFIG, COMPRESSION_TYPES.get(created % COMPRESSION_TYPES.size())));
         } catch (RaftlogException e) {
-            // The producer's metadata requests may have created the topic.
+            // Close the producer, because its metadata requests may have auto-created the topic.
             writer.close();
             throw e;
         }

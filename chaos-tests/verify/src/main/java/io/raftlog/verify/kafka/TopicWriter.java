@@ -17,8 +17,8 @@ import org.apache.kafka.common.record.internal.CompressionType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes to one topic with a series of idempotent producers, each with the next codec. A producer outlives pauses
- * between rounds, and incarnations of its topic.
+ * Writes to one topic with a series of idempotent producers, which cycle through the compression codecs. A producer
+ * stays open between rounds, and when its topic is recreated.
  *
  * <p>Confined to one thread.
  */
@@ -31,7 +31,7 @@ final class TopicWriter implements AutoCloseable {
     private static final int REQUEST_TIMEOUT_MS = 4_000;
     private static final int DELIVERY_TIMEOUT_MS = 30_000;
 
-    /** @param details of its operation in the history */
+    /** @param details the details of the send in the history */
     record Write(TopicPartition partition, CheckedValue value, Details details) {}
 
     private final TopicWorkload workload;
@@ -41,7 +41,9 @@ final class TopicWriter implements AutoCloseable {
     private int producers;
     private int writes;
 
-    /** The producer and the position of its next record, in the history. */
+    /**
+     * How the history identifies the producer; {@code program} is the position of its next record in the send order.
+     */
     private long producerId;
 
     private long program;
@@ -65,7 +67,10 @@ final class TopicWriter implements AutoCloseable {
         write(records);
     }
 
-    /** Returns when all are acknowledged. After a failure the producer is closed, so that it retries nothing. */
+    /**
+     * Writes the records and waits until all are acknowledged. After a failure, closes the producer, so that it retries
+     * nothing.
+     */
     void write(List<Write> records) {
         if (++writes % WRITES_PER_PRODUCER == 0) {
             close();
@@ -77,7 +82,7 @@ final class TopicWriter implements AutoCloseable {
             CompletableFuture<?> result = send(current, record);
             results.add(result);
             if (result.isCompletedExceptionally()) {
-                // Each further send would wait for metadata as long as this one.
+                // Give up, because each further send would block on metadata for just as long.
                 break;
             }
         }
@@ -95,7 +100,8 @@ final class TopicWriter implements AutoCloseable {
         return KafkaSender.idempotent(workload.library.producer(Map.of(
                 ProducerConfig.COMPRESSION_TYPE_CONFIG,
                 codecs[producers++ % codecs.length].name,
-                // A partition without state for a producer accepts any of its batches as the first.
+                // Only one request is in flight: a partition with no state for a producer accepts any sequence number
+                // first.
                 ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION,
                 1,
                 ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG,
@@ -138,7 +144,7 @@ final class TopicWriter implements AutoCloseable {
         });
     }
 
-    /** The next write opens another producer. */
+    /** Closes the current producer. The next write opens a new one. */
     @Override
     public void close() {
         if (sender != null) {

@@ -18,7 +18,7 @@ enum Explanation {
             "",
             ".*java\\.io\\.IOException: Input/output error",
             Cause.FAILED_FSYNC),
-    /** The failed fsync was that of a vote for itself. The node stops, which is checked separately. */
+    /** The fsync of a candidate's vote for itself failed. The node stops, which is checked separately. */
     VOTE_NOT_FORCED(
             "org.apache.ratis.server.impl.LeaderElection",
             "\\S+-LeaderElection\\d+: Failed, state=RUNNING",
@@ -40,7 +40,7 @@ enum Explanation {
             "",
             "",
             Cause.DAMAGED_FILE),
-    /** The node stops, which is checked separately. */
+    /** Ratis could not write the group's configuration to a full disk. The node stops, which is checked separately. */
     MEMBERS_NOT_WRITTEN_TO_A_FULL_DISK(
             "org.apache.ratis.server.storage.RaftStorage",
             "Failed writing configuration to file:\\S+/raft-meta\\.conf",
@@ -55,7 +55,8 @@ enum Explanation {
             ".*java\\.io\\.IOException: No space left on device",
             Cause.FULL_DISK),
     /**
-     * A bit was flipped in a file that is not read at the start. The scrubber finds it, or a read for another replica.
+     * A bit was flipped in a file that is not read at startup. The scrubber finds the damage, or a read on behalf of
+     * another replica does.
      */
     DAMAGE_FOUND_BY_READING(
             "io.raftlog.broker.storage.ReplicaScrubber",
@@ -72,7 +73,7 @@ enum Explanation {
             ".*CorruptLogException: \\S+\\.log at byte \\d+: .*",
             Cause.FLIPPED_BIT),
 
-    /** The old segments stay until their replacement is on the disk. */
+    /** An fsync failed during compaction. The old segments stay until their replacement is on disk. */
     COMPACTION_NOT_FORCED(
             "io.raftlog.broker.storage.CompactionScheduler",
             "\\S+ cannot be compacted; .*",
@@ -120,7 +121,8 @@ enum Explanation {
             "",
             Cause.NONE),
     /**
-     * The coordinator was closed with work in its queue, because this node no longer coordinates. Callers get an error.
+     * The group coordinator was closed with events in its queue, because this node is no longer the coordinator. The
+     * callers get an error.
      */
     COORDINATOR_CLOSED_WITH_PENDING_EVENTS(
             "org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime",
@@ -171,8 +173,9 @@ enum Explanation {
     private final Cause cause;
 
     /**
-     * @param thrown the first line of the exception; empty: none, or what {@code root} says
-     * @param root the root cause; empty: any
+     * @param thrown a pattern for the exception's first line; if empty, the record must have no exception, unless
+     *     {@code root} is given
+     * @param root a pattern for the root cause; if empty, any root cause matches
      */
     Explanation(String logger, String message, String thrown, String root, Cause cause) {
         this.logger = logger;

@@ -11,9 +11,9 @@ import java.util.Optional;
  *
  * @param file the file's name in the node's log directory
  * @param line the number of its first line, from 1
- * @param time empty for printed output, like level and logger
- * @param logger abbreviated, as in the log
- * @param more the following lines: of the message, or a stack trace
+ * @param time the timestamp; empty for printed output, as are the level and the logger
+ * @param logger the logger's name, abbreviated as in the log
+ * @param more the following lines: the rest of the message, or a stack trace
  */
 public record LogRecord(
         String file,
@@ -60,7 +60,7 @@ public record LogRecord(
         return root;
     }
 
-    /** The record as text, as far as it was kept. */
+    /** The record as text, without the parts that were dropped from a long record. */
     String text() {
         return firstLine + "\n" + String.join("\n", more);
     }

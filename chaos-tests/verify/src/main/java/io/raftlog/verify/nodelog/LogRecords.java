@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Groups the lines of one file into records. A record begins with a line that has a time and a level. In a file without
  * such lines, which contains printed output, every line begins a record, except for those of stack traces.
  *
- * <p>Holds one record; of a long one, only its beginning and its causes. Confined to one thread.
+ * <p>Holds one record at a time, and keeps only the beginning and the causes of a long one. Confined to one thread.
  */
 public final class LogRecords {
     static final String CAUSE = "Caused by: ";
@@ -36,7 +36,7 @@ public final class LogRecords {
         this.sink = sink;
     }
 
-    /** The next line; {@code number} counts from 1. */
+    /** Adds the next line; {@code number} counts from 1. */
     public void add(long number, String line) {
         String kept = line.length() <= MAX_LINE_LENGTH ? line : line.substring(0, MAX_LINE_LENGTH);
         Optional<LogRecord> begun = head(number, kept);
@@ -49,7 +49,7 @@ public final class LogRecords {
         }
     }
 
-    /** The end of the file. */
+    /** Passes the pending record to the sink. Must be called at the end of the file. */
     public void end() {
         if (current != null) {
             sink.accept(new LogRecord(

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds records in a node's log that need an explanation and have none: all at level ERROR, and broken invariants at
- * any level.
+ * Finds records in a node's log that need an explanation and have none: every record at level ERROR needs one, and so
+ * does a broken invariant at any level.
  *
  * <p>Immutable.
  */

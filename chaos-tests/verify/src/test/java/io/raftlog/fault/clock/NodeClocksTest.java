@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class NodeClocksTest {
     private static final int NODE = 2;
-    /** Much longer than a query takes, and much shorter than any jump in this test. */
+    /** The tolerance is much longer than reading a clock takes, and much shorter than any jump in this test. */
     private static final long TOLERANCE_MS = 60_000;
 
     @TempDir

@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three nodes on network hosts of their own, of which one is off, as after a power cut: connections to it are neither
- * accepted nor refused. On the loopback interface this cannot happen.
+ * Three nodes run in separate network namespaces, and one is unreachable, as after a power cut: connections to it are
+ * neither accepted nor refused. This cannot be simulated on the loopback interface.
  */
 @Slow("three nodes on hosts of their own, which needs root")
 @Timeout(value = 4, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)

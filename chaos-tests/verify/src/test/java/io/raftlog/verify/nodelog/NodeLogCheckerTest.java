@@ -186,7 +186,7 @@ class NodeLogCheckerTest {
         assertThat(checker().explanation(record)).isEmpty();
     }
 
-    /** A log file that lost its end, and with it entries that are in the checkpoint. */
+    /** The log file has lost its end, including entries that the checkpoint covers. */
     @Test
     void damageBelowTheCheckpointIsExplained() {
         LogRecord record = only("""

@@ -34,8 +34,8 @@ public interface Admin {
 
     /**
      * Deletes the records of a partition below {@code beforeOffset}, exclusive, on all replicas. They cannot be
-     * restored. Refused if the offset is beyond the end; no change if it is below the first offset kept. Completes with
-     * the first offset kept.
+     * restored. Refused if the offset is beyond the end; has no effect if it is below the log start offset. Completes
+     * with the new log start offset.
      */
     CompletableFuture<Long> trim(TopicPartition partition, long beforeOffset);
 
@@ -94,12 +94,13 @@ public interface Admin {
     CompletableFuture<Void> abortTransaction(String id);
 
     /**
-     * Raises the cluster's level to the highest one that every node supports, and completes with it. Refused if a node
-     * supports no higher level, or is unreachable. No node can be downgraded afterwards.
+     * Raises the cluster level, which decides the formats that nodes write, to the highest level that every node
+     * supports. Completes with the new level. Refused if a node supports no higher level, or is unreachable. No node
+     * can be downgraded afterwards.
      */
     CompletableFuture<Integer> raiseLevel();
 
-    /** The nodes, the replicas that they hold, and changes of both. */
+    /** The API to describe the nodes and their replicas, to move replicas, and to drain or remove nodes. */
     Placement placement();
 
     /** Raw access to partitions, for backup and restore. */

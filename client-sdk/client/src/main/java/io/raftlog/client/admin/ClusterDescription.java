@@ -11,7 +11,7 @@ import java.util.OptionalInt;
  * <p>Immutable.
  *
  * @param metadataLeader the leader of the metadata group; empty if there is none
- * @param nodes in order of their ids; also founding nodes that have not joined yet
+ * @param nodes all nodes, ordered by id, including founding nodes that have not joined yet
  */
 public record ClusterDescription(String clusterId, OptionalInt metadataLeader, List<Node> nodes) {
     public ClusterDescription {
@@ -21,9 +21,9 @@ public record ClusterDescription(String clusterId, OptionalInt metadataLeader, L
     /**
      * One node.
      *
-     * @param address for clients; if the node has not joined yet, the one for other nodes
+     * @param address the node's client address, or its peer address if it has not joined yet
      * @param status empty if the node did not respond in time
-     * @param unreachable why it did not respond; empty if it did
+     * @param unreachable why the node did not respond; empty if it did
      */
     public record Node(int nodeId, NodeAddress address, Optional<NodeStatus> status, String unreachable) {
         public boolean reachable() {

@@ -16,13 +16,13 @@ public record CompactionReport(List<Replica> replicas, Map<Integer, String> sile
     /**
      * One replica.
      *
-     * @param firstDirtyOffset everything below it, exclusive, is compacted
+     * @param firstDirtyOffset the offset below which all records are compacted
      * @param touchableOffset records from here on cannot be compacted yet, because the Raft log still refers to their
      *     bytes
      * @param highWatermark the end of the committed records, exclusive
-     * @param requested whether {@link Admin#compactNow} was called and is not finished here
-     * @param working whether some of that can be compacted now; if not, it continues by itself once the Raft log is
-     *     purged
+     * @param requested whether this replica has an unfinished request from {@link Admin#compactNow}
+     * @param working whether the replica can work on that request now; if not, compaction continues automatically once
+     *     the Raft log is purged
      */
     public record Replica(
             int partition,
@@ -47,8 +47,8 @@ public record CompactionReport(List<Replica> replicas, Map<Integer, String> sile
     }
 
     /**
-     * Whether every replica is compacted up to the end that its partition had in an earlier report. Also detects nodes
-     * that were restarted, or did not respond, after {@link Admin#compactNow}: these count as {@link #done}.
+     * Whether every replica is compacted up to the high watermark that its partition had in an earlier report. Unlike
+     * {@link #done}, this detects a node that lost or never received the request of {@link Admin#compactNow}.
      */
     public boolean reaches(CompactionReport earlier) {
         Map<Integer, Long> ends = new HashMap<>();

@@ -17,10 +17,10 @@ public interface Copies {
     /** An offset that a group has committed. */
     record CommittedOffset(PartitionId partition, long offset, String metadata) {}
 
-    /** All topics, by name, including each whose creation was acknowledged before this call. */
+    /** All topics, by name. Includes every topic whose creation was acknowledged before this call. */
     CompletableFuture<List<Topic>> topics();
 
-    /** The first offset kept. */
+    /** The log start offset of the partition. */
     CompletableFuture<Long> firstOffset(PartitionId partition);
 
     /** The offset after the last record. No record that was acknowledged before this call is beyond it. */
@@ -28,8 +28,8 @@ public interface Copies {
 
     /**
      * Whole record batches in Kafka's format, the first of which contains the offset. Waits half a second for records
-     * if there are none, then completes without any. Records of aborted transactions are left out; those of open ones,
-     * and all later ones, are read once the transaction has ended.
+     * if there are none, then completes with an empty buffer. Records of aborted transactions are left out. Records of
+     * an open transaction, and all records after them, can be read once the transaction has ended.
      */
     CompletableFuture<ByteBuffer> read(PartitionId partition, long offset);
 
@@ -37,11 +37,12 @@ public interface Copies {
     CompletableFuture<Long> newProducerId();
 
     /**
-     * Appends record batches that were {@linkplain #read read} elsewhere. They take as many offsets as they did there,
-     * and keep their timestamps whatever the topic's settings are. All must be written by one producer with a
-     * {@linkplain #newProducerId new id}, in sequence, one request at a time. Retries are then idempotent.
+     * Appends record batches that were {@linkplain #read read} from another log. Each batch spans as many offsets as it
+     * did there, and keeps its timestamps regardless of the topic's settings. All batches must carry the same
+     * {@linkplain #newProducerId new producer id} and consecutive sequences, and be sent one request at a time. Retries
+     * are then idempotent.
      *
-     * @param batches 1 to 1000, with 16 MiB at most
+     * @param batches 1 to 1000 batches, at most 16 MiB
      * @return the offset after the last batch
      */
     CompletableFuture<Long> append(PartitionId partition, List<ByteBuffer> batches);
@@ -50,14 +51,14 @@ public interface Copies {
     CompletableFuture<List<CommittedOffset>> offsets(String groupId);
 
     /**
-     * Commits offsets for a group that has no members, and creates the group if necessary. They may lie beyond the end
-     * of their partitions, as those of Kafka clients may. All or some may be refused.
+     * Commits offsets for a group that has no members, and creates the group if necessary. The offsets may lie beyond
+     * the end of their partitions, because Kafka clients can commit such offsets. All or some of them may be refused.
      */
     CompletableFuture<Void> commit(String groupId, List<CommittedOffset> offsets);
 
     /** The settings of all groups that have any, by group id, without defaults. Such a group need not exist. */
     CompletableFuture<Map<String, Map<String, String>>> groupConfigs();
 
-    /** Sets settings of a group, all or none. Its other settings stay. */
+    /** Changes the given settings of a group atomically. Its other settings are kept. */
     CompletableFuture<Void> setGroupConfigs(String groupId, Map<String, String> configs);
 }

@@ -35,13 +35,14 @@ public record GroupDescription(
      *
      * @param instanceId the name of a static member; empty for others
      * @param host the address that it connects from
-     * @param topics subscribed to by name
-     * @param pattern subscribed to by pattern
+     * @param topics the topics that it subscribes to by name
+     * @param pattern the topic pattern that it subscribes to, if any
      * @param assigned the partitions that it may read now
      * @param target the partitions that it will have after the rebalance
      * @param quiet the time since its last heartbeat; empty if there was none since the coordinator moved
      * @param idle the time since its application last polled, committed, or finished a record
-     * @param progressTimeout after being idle for this long, it loses its partitions to other members; empty if never
+     * @param progressTimeout how long it may be idle before it loses its partitions to other members; empty for no
+     *     limit
      * @param inFlight for each partition, the oldest record that it was processing at its last heartbeat
      */
     public record Member(

@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  * <p>Immutable.
  *
  * @param records the sum over all partitions; empty if it is unknown for one of them
- * @param behind the lag of the partition that is furthest behind; empty if it is unknown for one of them
+ * @param behind the largest time lag of any partition; empty if the time lag of a partition is unknown
  * @param caughtUpIn the estimated time to catch up at the current pace; empty if never, or unknown
  */
 public record GroupLag(
@@ -31,9 +31,11 @@ public record GroupLag(
      * A partition.
      *
      * @param committed the offset of the next record to process; empty if the group has committed none
-     * @param firstOffset the first offset kept; empty if unknown, as are the next three
-     * @param records from the committed offset to the end; without one, from the first record kept
-     * @param behind from the timestamp of the first unprocessed record to that of the last
+     * @param firstOffset the log start offset; like {@code endOffset}, {@code records} and {@code behind}, it is empty
+     *     if unknown
+     * @param records the number of records from the committed offset to the end, or from the log start offset if none
+     *     is committed
+     * @param behind the time from the timestamp of the first unprocessed record to the timestamp of the last record
      * @param member the member that reads it
      * @param inFlight the oldest record that the member was processing at its last heartbeat
      * @param problem why a value is unknown; empty if none is

@@ -9,13 +9,13 @@ import java.util.Optional;
  *
  * <p>Immutable.
  *
- * @param epoch the group generation that began
+ * @param epoch the group generation that this rebalance started
  * @param memberId the member that caused it; empty if none did
  * @param instanceId that member's name if it is a static member; empty for others
  * @param detail what happened, as text
  * @param partitionsMoved how many partitions changed owners or got their first one
- * @param settledAfter the time until every member had its new partitions; empty if it is not finished, or the next
- *     rebalance began before
+ * @param settledAfter the time until every member had its new partitions; empty if the rebalance is still running, or
+ *     the next one began first
  */
 public record GroupRebalance(
         Instant at,

@@ -8,6 +8,6 @@ public enum NodeChange {
     UNDRAIN,
     /** Removes the node from the cluster. Refused while it holds replicas. */
     REMOVE,
-    /** Rebuilds its replicas on other nodes, then removes it: for a node that will not come back. */
+    /** Rebuilds the node's replicas on other nodes, then removes the node. For a node that will not come back. */
     REMOVE_WITH_REPLICAS
 }

@@ -14,10 +14,10 @@ import java.util.OptionalInt;
  * @param notices problems that it reports about itself
  * @param peers how it sees the other nodes
  * @param quarantined replicas that it holds but does not open
- * @param clusterLevel the level of the cluster, as far as this node knows: which formats the nodes write
+ * @param clusterLevel the cluster level as far as this node knows; the level decides which formats the nodes write
  * @param newestLevel the highest level that this node supports
  * @param maxHeapBytes the maximum size of its Java heap
- * @param javaVersion such as 17.0.15
+ * @param javaVersion the version of its Java runtime, such as 17.0.15
  */
 public record NodeStatus(
         int nodeId,

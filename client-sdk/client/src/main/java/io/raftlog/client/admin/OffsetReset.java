@@ -24,8 +24,8 @@ public record OffsetReset(String groupId, boolean applied, List<Move> moves, Opt
     /**
      * The change of one partition's offset.
      *
-     * @param from the offset before; empty if none was committed
-     * @param to the offset after, within the bounds of the log; empty if the group will have none
+     * @param from the committed offset before the reset; empty if none was committed
+     * @param to the committed offset after the reset, within the bounds of the log; empty if the group will have none
      * @param problem why the offset cannot be changed; empty if it can
      */
     public record Move(
@@ -38,7 +38,7 @@ public record OffsetReset(String groupId, boolean applied, List<Move> moves, Opt
 
     /** Where to set the offsets. */
     public sealed interface Target {
-        /** The first record that is kept. */
+        /** The log start offset. */
         record Beginning() implements Target {}
 
         record End() implements Target {}
@@ -48,7 +48,7 @@ public record OffsetReset(String groupId, boolean applied, List<Move> moves, Opt
         /** The first record with this timestamp or a later one; the end if there is none. */
         record Time(Instant time) implements Target {}
 
-        /** This many records forward, or backward if negative. */
+        /** Shifts the committed offset forward by this many records, or backward if the number is negative. */
         record By(long records) implements Target {}
     }
 

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The nodes of the cluster, the replicas that they hold, and changes of both. A change completes once the cluster has
- * accepted it; {@link #describe} shows its progress. Partitions stay available meanwhile.
+ * Describes the nodes and their replicas, moves replicas, and drains or removes nodes. A change completes once the
+ * cluster has accepted it; {@link #describe} shows its progress. Partitions stay available meanwhile.
  *
  * <p>Thread-safe.
  */
@@ -15,8 +15,8 @@ public interface Placement {
     CompletableFuture<PlacementDescription> describe();
 
     /**
-     * Moves these partitions to these nodes, all or none of them. Completes with the moves that start, or would start
-     * in a dry run.
+     * Moves each partition to its target nodes; either all moves are accepted or none. Completes with the moves that
+     * start, or would start in a dry run.
      */
     CompletableFuture<List<ReplicaMove>> move(List<ReplicaTarget> targets, ChangeMode mode);
 

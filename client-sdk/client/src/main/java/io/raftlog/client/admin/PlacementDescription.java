@@ -15,15 +15,15 @@ public record PlacementDescription(List<Member> nodes, List<ReplicaMove> moves) 
     /** The membership state of a node. */
     public enum State {
         ACTIVE,
-        /** Its replicas are being moved away, or all have been. It stays in the cluster. */
+        /** The node's replicas are being moved away, or all have been moved. The node stays in the cluster. */
         DRAINING,
-        /** Its replicas are being moved away, then it is removed. */
+        /** The node's replicas are being moved away; then the node is removed. */
         LEAVING
     }
 
     /**
-     * @param replicas the number of replicas that are assigned to it
-     * @param leads the number of partitions whose preferred leader it is
+     * @param replicas the number of replicas that are assigned to the node
+     * @param leads the number of partitions that have the node as their preferred leader
      */
     public record Member(int nodeId, NodeAddress address, State state, int replicas, int leads) {}
 

@@ -31,7 +31,7 @@ public record ReplicaMove(
         REVERTING,
         /** A replica that is to be rebuilt is being removed from its Raft group. */
         REMOVING,
-        /** Its node is deleting its files. */
+        /** The node of a replica that is to be rebuilt is deleting the replica's files. */
         WIPING,
         /** Only the order of the replicas changes, which needs no copying. */
         REORDERED

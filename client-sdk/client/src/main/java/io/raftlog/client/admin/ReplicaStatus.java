@@ -39,7 +39,7 @@ public record ReplicaStatus(
     /**
      * Another replica, as its leader sees it.
      *
-     * @param entriesBehind in entries of the Raft log, not records
+     * @param entriesBehind the follower's lag in Raft log entries, not in records
      * @param lastContact the time since its last response to the leader
      */
     public record Follower(int nodeId, long entriesBehind, Duration lastContact) {}

@@ -8,7 +8,7 @@ import java.util.List;
  *
  * <p>Immutable.
  *
- * @param nodeIds as many as hold it now, the preferred leader first
+ * @param nodeIds the new replicas, the preferred leader first; their number must equal the current number of replicas
  */
 public record ReplicaTarget(TopicPartition partition, List<Integer> nodeIds) {
     public ReplicaTarget {

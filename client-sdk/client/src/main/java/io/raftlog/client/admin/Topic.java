@@ -14,10 +14,10 @@ import java.util.UUID;
  *
  * <p>Immutable.
  *
- * @param id a topic that is deleted and created again gets a new one
+ * @param id the topic's id; a topic that is deleted and created again gets a new id
  * @param configs the values set for this topic, by name
  * @param effectiveConfigs the values in effect, including defaults, by name
- * @param createdAt by the clock of the node that handled the request; empty if it is unknown
+ * @param createdAt the creation time, by the clock of the node that handled the request; empty if it is unknown
  */
 public record Topic(
         String name,
@@ -36,7 +36,7 @@ public record Topic(
     /**
      * One partition.
      *
-     * @param leader node id; empty if the responding node knows none
+     * @param leader the id of the leader's node; empty if the responding node knows no leader
      * @param leaderEpoch the leader's Raft term; grows with every election
      * @param replicas node ids, the preferred leader first
      */

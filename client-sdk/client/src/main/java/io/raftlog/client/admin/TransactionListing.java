@@ -13,8 +13,9 @@ import java.util.Optional;
  * @param id the transactional id of its producer
  * @param member the group member that owns it; empty for a Kafka producer
  * @param age the time since it began
- * @param timeout it is aborted at this age, unless it is committed before
- * @param partitions that it writes to; once it is decided, those where readers still wait
+ * @param timeout the age at which the transaction is aborted if it is still open
+ * @param partitions the partitions that it writes to; once it is committing or aborting, only those where readers still
+ *     wait for it
  */
 public record TransactionListing(
         String id,

@@ -12,7 +12,7 @@ import java.util.List;
  *
  * <p>Immutable.
  *
- * @param violation what is wrong after the valid batches; empty if nothing is
+ * @param violation why the bytes after the valid batches were rejected; empty if all batches are valid
  */
 record BatchCheck(List<RecordBatch> batches, long nextOffset, String violation) {
     /** @param gapsAllowed whether compaction may have removed records */

@@ -8,7 +8,7 @@ import java.time.Duration;
  * <p>Immutable.
  *
  * @param partitionBytes how much of one partition is buffered before fetching it pauses
- * @param totalBytes the limit for everything buffered or requested; only a single batch larger than its share exceeds
- *     it
+ * @param totalBytes the limit for all bytes that are buffered or requested; it is exceeded only if a single batch is
+ *     larger than the size limit of its fetch
  */
 public record FetchSettings(Duration maxWait, int minBytes, int partitionBytes, long totalBytes) {}

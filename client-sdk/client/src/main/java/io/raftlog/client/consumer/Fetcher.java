@@ -42,7 +42,7 @@ public final class Fetcher implements AutoCloseable {
 
     private static final int MAX_FETCHES_PER_NODE = 2;
 
-    /** The limit that nodes enforce. */
+    /** The most partitions that a node accepts in one fetch request. */
     private static final int MAX_PARTITIONS_PER_FETCH = 1000;
 
     private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(1);
@@ -53,7 +53,7 @@ public final class Fetcher implements AutoCloseable {
     private final EventLoop loop;
     private final BlockingQueue<FetchEvent> events = new LinkedBlockingQueue<>();
 
-    // Confined to the loop. In the order of the next fetch: partitions that were served go to the end.
+    // Confined to the loop. Partitions are fetched in this order; those that were served move to the end.
     private final Map<TopicPartition, PartitionFetch> partitions = new LinkedHashMap<>();
     private final Map<NodeAddress, List<NodeFetch>> inFlight = new HashMap<>();
     private final Set<NodeAddress> failingNodes = new HashSet<>();
@@ -66,7 +66,7 @@ public final class Fetcher implements AutoCloseable {
         this.loop = new EventLoop("raftlog-consumer-" + THREAD_IDS.incrementAndGet(), router.clock());
     }
 
-    /** Fetches this partition from {@code offset} on. What was fetched of it before is discarded. */
+    /** Fetches this partition from {@code offset} on. Data that was fetched for it earlier is discarded. */
     public void read(TopicPartition partition, CachedTopic topic, long generation, long offset) {
         loop.execute(() -> {
             forget(partition);
@@ -87,7 +87,7 @@ public final class Fetcher implements AutoCloseable {
         loop.execute(() -> forget(partition));
     }
 
-    /** The reader has consumed that many bytes of the partition in its current generation. */
+    /** Reports that the reader has consumed {@code bytes} of the partition in its current generation. */
     public void consumed(TopicPartition partition, long bytes) {
         loop.execute(() -> {
             PartitionFetch fetch = partitions.get(partition);
@@ -149,8 +149,8 @@ public final class Fetcher implements AutoCloseable {
         List<NodeFetch> others = inFlight.computeIfAbsent(node, absent -> new ArrayList<>());
         List<PartitionFetch> all = new ArrayList<>(due.subList(0, Math.min(due.size(), MAX_PARTITIONS_PER_FETCH)));
         if (others.size() >= MAX_FETCHES_PER_NODE) {
-            // All fetches to this node wait for new records of other partitions, perhaps for long. One of them is
-            // replaced by a fetch that includes the new partitions, too.
+            // The fetches to this node are long polls for other partitions, which may not return soon. So the oldest is
+            // replaced by a fetch that also includes the new partitions.
             NodeFetch oldest = others.get(0);
             oldest.cancel();
             oldest.parts.values().stream()
@@ -236,7 +236,7 @@ public final class Fetcher implements AutoCloseable {
             }
             for (PartitionFetch part : parts.values()) {
                 part.inFlight = false;
-                // Moves to the end, because nodes fill a response in the order of the request.
+                // The partition moves to the end for fairness: nodes fill a response in the order of the request.
                 if (!part.stopped) {
                     partitions.remove(part.name);
                     partitions.put(part.name, part);

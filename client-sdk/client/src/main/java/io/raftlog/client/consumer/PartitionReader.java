@@ -50,8 +50,8 @@ public final class PartitionReader {
     }
 
     /**
-     * The first offset from this one on that may have a record which was not returned. Transaction markers and
-     * compacted records are skipped.
+     * Advances an offset past transaction markers and compacted records: if it is the offset after the last returned
+     * record, the result is the position. Any other offset is returned unchanged.
      */
     public long nextAfter(long offset) {
         return offset == returned ? position : offset;
@@ -79,14 +79,14 @@ public final class PartitionReader {
         }
     }
 
-    /** Why fetching has stopped, once everything before that was returned. */
+    /** Why fetching has stopped; empty until all records that arrived before the error have been returned. */
     public Optional<FetchEvent.Failed> error() {
         return buffered.isEmpty() && current == null ? Optional.ofNullable(error) : Optional.empty();
     }
 
     /**
      * Passes at most {@code max} records to the sink, moves the position after them, and returns their number. If a
-     * batch cannot be decoded, the records before it are passed first, then {@link #error} says so.
+     * batch cannot be decoded, the records before it are passed first; then {@link #error} reports the failure.
      */
     public int read(int max, Sink sink) {
         int count = 0;

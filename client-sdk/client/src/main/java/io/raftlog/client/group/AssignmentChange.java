@@ -5,7 +5,7 @@ import io.raftlog.model.PartitionId;
 import java.util.Set;
 
 /**
- * What the consumer has to do about its partitions, in this order.
+ * A change of the consumer's assignment. The consumer must apply changes in the order in which they arrive.
  *
  * <p>Immutable.
  */

@@ -35,22 +35,22 @@ public interface CoordinatorClient {
             MemberIdentity member, Map<PartitionId, Long> offsets, boolean rewind);
 
     /**
-     * The committed offset of each partition. If one has an offset in a transaction that is not decided, this waits for
-     * the decision.
+     * The committed offset of each partition. If an undecided transaction contains an offset for one of the partitions,
+     * the future completes only after that transaction is decided.
      */
     CompletableFuture<Map<PartitionId, CommittedOffset>> committed(
             MemberIdentity member, Collection<PartitionId> partitions);
 
     /**
-     * Begins a transaction of a member that writes to these partitions. An earlier one that is still open is aborted:
-     * once this completes, it can never be committed.
+     * Begins a transaction in which the member writes to these partitions. An earlier transaction of the member that is
+     * still open is aborted: once the future completes, the earlier transaction can never be committed.
      */
     CompletableFuture<OpenTransaction> begin(
             MemberIdentity member, Collection<PartitionId> partitions, Duration timeout);
 
     /**
-     * Commits a transaction atomically with offsets. After a failure its outcome is unknown until the member has begun
-     * another one.
+     * Commits a transaction atomically with offsets. If the call fails, the outcome of the transaction is unknown until
+     * the member has begun its next transaction.
      */
     CompletableFuture<Void> commit(MemberIdentity member, Map<PartitionId, Long> offsets, OpenTransaction transaction);
 
@@ -60,7 +60,7 @@ public interface CoordinatorClient {
     /**
      * The committed offset of a partition.
      *
-     * @param offset that of the next record to process; empty if none was committed
+     * @param offset the offset of the next record to process; empty if none was committed
      * @param addedSince whether the partition was added after the group began to read its topic
      */
     record CommittedOffset(Optional<Long> offset, boolean addedSince) {}

@@ -42,7 +42,7 @@ final class CoordinatorResponses {
         if (heartbeat.isLeave()) {
             return new MemberHeartbeatResponse(heartbeat.epoch(), MAX_INTERVAL, Optional.empty());
         }
-        // Epochs up to this one have special meanings in a heartbeat.
+        // Epochs of 0 and below are reserved: in a heartbeat they mean join or leave.
         if (response.getMemberEpoch() <= MemberHeartbeat.JOIN) {
             throw new IllegalArgumentException("a member with epoch " + response.getMemberEpoch());
         }
@@ -64,7 +64,7 @@ final class CoordinatorResponses {
                 : requested.compareTo(MAX_INTERVAL) > 0 ? MAX_INTERVAL : requested;
     }
 
-    /** A topic that was just deleted has no name. */
+    /** Maps each assigned partition to its topic's name. The name is empty if the topic was just deleted. */
     private static Map<PartitionId, String> assignment(Assignment assignment) {
         Map<PartitionId, String> partitions = new HashMap<>();
         for (AssignedTopic topic : assignment.getTopicsList()) {

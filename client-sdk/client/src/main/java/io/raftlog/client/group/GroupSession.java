@@ -39,7 +39,7 @@ public final class GroupSession implements Membership {
      */
     private static final Duration MIN_HEARTBEAT_GAP = Duration.ofMillis(20);
 
-    /** The limit of changes that wait for the consumer. Beyond that, no more assignments are passed on. */
+    /** The most changes that may wait for the consumer. At this limit, new assignments are ignored. */
     private static final int MAX_PENDING_CHANGES = 100;
 
     private final CoordinatorClient coordinator;
@@ -71,7 +71,7 @@ public final class GroupSession implements Membership {
 
     /**
      * @param progress supplies the application's progress for each heartbeat
-     * @param changed called on the loop when there are changes to take
+     * @param changed called on the loop when {@link #nextChange} has new changes
      */
     public GroupSession(
             CoordinatorClient coordinator,
@@ -241,7 +241,10 @@ public final class GroupSession implements Membership {
         longPoll();
     }
 
-    /** Starts only after a heartbeat response, so that an unreachable coordinator causes no busy loop. */
+    /**
+     * Waits for assignment changes. Starts only after a heartbeat response, so that an unreachable coordinator causes
+     * no busy loop.
+     */
     private void longPoll() {
         if (longPolling || state.phase() != GroupSessionState.Phase.MEMBER) {
             return;
@@ -274,11 +277,11 @@ public final class GroupSession implements Membership {
         notBeforeNanos = clock.nanoTime() + backoff.nextNanos();
         publish(state.failed(heartbeat, failure));
         if (state.phase() != GroupSessionState.Phase.REFUSED) {
-            // The application gets refusals as a change.
+            // A final refusal is not logged, because the application receives it as an AssignmentChange.
             LOG.warn("group {}: heartbeat of member {}: {}", profile.groupId(), profile.memberId(), failure);
         }
         if (heartbeat.isLeave()) {
-            // The session timeout will remove the member.
+            // A failed leave request is not retried: the session timeout will remove the member.
             end();
         }
     }

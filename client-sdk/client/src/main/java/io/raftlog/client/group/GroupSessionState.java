@@ -15,7 +15,7 @@ import java.util.Set;
  * <pre>
  *  JOINING ──accepted──► MEMBER ──fenced──► FENCED ──all released──► JOINING
  *     └───────leave──────────┴─────────────────┴──────────────────► LEAVING ──► GONE
- *  a refusal that is final: REFUSED, from any of them
+ *  any phase ──non-retriable refusal──► REFUSED
  * </pre>
  *
  * <p>Confined to the loop of its {@link GroupSession}.
@@ -30,7 +30,7 @@ final class GroupSessionState {
         REFUSED
     }
 
-    /** A full heartbeat is sent at least after this many partial ones, in case the coordinator has lost something. */
+    /** After this many partial heartbeats a full one is sent, in case the coordinator has lost state. */
     private static final int MAX_PARTIAL_HEARTBEATS = 10;
 
     private GroupSubscription subscription;
@@ -59,7 +59,7 @@ final class GroupSessionState {
         return epoch;
     }
 
-    /** The partitions that are read or not released yet. */
+    /** The partitions that the member is reading, or has stopped reading but not yet released. */
     Set<PartitionId> held() {
         return Set.copyOf(held);
     }
@@ -99,9 +99,9 @@ final class GroupSessionState {
     }
 
     /**
-     * Makes the next heartbeat a full one, with a full response, because coordinator and member may disagree on the
-     * member's partitions. A heartbeat that timed out may still arrive later and release partitions that are held again
-     * by then.
+     * Makes the next heartbeat a full one, which gets a full response. This is needed when coordinator and member may
+     * disagree on the member's partitions: a heartbeat that timed out may still arrive later, and release partitions
+     * that the member holds again by then.
      */
     void requestFullHeartbeat() {
         partialHeartbeats = MAX_PARTIAL_HEARTBEATS;

@@ -7,7 +7,7 @@ import java.util.Set;
  *
  * <p>Immutable.
  *
- * @param pattern in RE2 syntax; empty for none
+ * @param pattern a regular expression in RE2 syntax; empty for none
  */
 public record GroupSubscription(Set<String> topics, String pattern) {
     public GroupSubscription {

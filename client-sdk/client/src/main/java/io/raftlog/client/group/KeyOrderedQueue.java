@@ -50,12 +50,12 @@ public final class KeyOrderedQueue<R> {
             return record;
         }
 
-        /** How many times it was started. */
+        /** How many times processing of this record was started. */
         public int attempts() {
             return attempts;
         }
 
-        /** When it was first started. */
+        /** When the first attempt was started. */
         public long startedNanos() {
             return startedNanos;
         }
@@ -203,7 +203,7 @@ public final class KeyOrderedQueue<R> {
         return work != null && work.leaving;
     }
 
-    /** Forgets the partition, of which no record may be in process. */
+    /** Forgets the partition. None of its records may still be running. */
     public void end(TopicPartition partition) {
         if (!drain(partition)) {
             throw new IllegalStateException(partition + " has records in process");

@@ -8,7 +8,7 @@ import java.util.Set;
  *
  * <p>Immutable.
  *
- * @param held the partitions that are read or not released yet
+ * @param held the partitions that the member is reading, or has stopped reading but not yet released
  */
 public record MemberHeartbeat(int epoch, Extent extent, GroupSubscription subscription, Set<PartitionId> held) {
     /** How much the heartbeat has to contain. */

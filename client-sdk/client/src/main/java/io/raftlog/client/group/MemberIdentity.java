@@ -3,7 +3,7 @@ package io.raftlog.client.group;
 import java.util.UUID;
 
 /**
- * Identifies a member in its requests. The group refuses those with an old epoch.
+ * Identifies a member in its requests. The coordinator refuses requests with a stale epoch.
  *
  * <p>Immutable.
  */

@@ -36,7 +36,10 @@ public final class RoutedCoordinatorClient implements CoordinatorClient {
 
     private static final int UNKNOWN_EPOCH = -1;
 
-    /** No rebalance timeout: a member that releases nothing is slow, or reports a hanging application itself. */
+    /**
+     * The rebalance timeout, which is unlimited: a member that releases no partitions is only slow, or detects a
+     * hanging application itself through its progress timeout.
+     */
     private static final int UNLIMITED_MS = Integer.MAX_VALUE;
 
     private final ClusterRouter router;

@@ -134,7 +134,10 @@ final class AssignmentReconciler<K, V> {
         }
     }
 
-    /** Partitions without a known start offset were never read: there is nothing to commit. */
+    /**
+     * Releases partitions whose start offset is still being looked up. They were never read, so there is nothing to
+     * commit.
+     */
     private void releaseUnread(Set<PartitionId> partitions) {
         Set<PartitionId> unread = new HashSet<>();
         for (Lookup lookup : lookups) {
@@ -206,7 +209,9 @@ final class AssignmentReconciler<K, V> {
         }
     }
 
-    /** Commits the start offset that was looked up: the next owner must begin at the same one. */
+    /**
+     * Commits the start offsets that were looked up, so that the next owner of a partition begins at the same offset.
+     */
     private void commitStartOffsets(Map<OwnedPartition, Long> found) {
         if (!found.isEmpty()) {
             commits.commit(found, false).whenComplete((done, thrown) -> {
@@ -281,8 +286,8 @@ final class AssignmentReconciler<K, V> {
     }
 
     /**
-     * What is processed of these partitions and not committed yet. Never below the last commit, never above what was
-     * delivered.
+     * The offsets to commit for those partitions that have processed, uncommitted records. An offset is never below the
+     * last commit, and never skips a record that was not delivered.
      */
     Map<OwnedPartition, Long> committable(Iterable<OwnedPartition> partitions) {
         Map<OwnedPartition, Long> offsets = new HashMap<>();

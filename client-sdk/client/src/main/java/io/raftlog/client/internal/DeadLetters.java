@@ -18,7 +18,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Writes records that failed for the last time to the dead letter topic. Without one, the subscription stops. */
+/**
+ * Writes records whose last retry failed to the dead letter topic. If there is no such topic, the subscription stops.
+ */
 final class DeadLetters<K, V> implements HandlerProcessing.Results<K, V>, AutoCloseable {
     private static final int MAX_REASON_LENGTH = 1_000;
 
@@ -32,7 +34,7 @@ final class DeadLetters<K, V> implements HandlerProcessing.Results<K, V>, AutoCl
             // Fails now if the topic does not exist, not when the first record fails.
             Failures.await(router.metadata().topic(topic.get()));
             this.topic = topic.get();
-            // Closed with this object, when no record can fail any more.
+            // This object closes the producer itself, once no record can fail any more.
             this.producer = new TypedProducerBuilder<>(
                             router, Serdes.bytes(), Serdes.bytes(), ConcurrentHashMap.newKeySet())
                     .build();
@@ -48,7 +50,7 @@ final class DeadLetters<K, V> implements HandlerProcessing.Results<K, V>, AutoCl
             throw new HandlerFailedException(record.topicPartition(), record.offset(), attempts, why);
         }
         try {
-            // The record counts as processed only once it is on disk on a majority.
+            // The failed record counts as processed only once its dead letter is acknowledged.
             producer.send(deadLetter(topic, groupId, record, attempts, why)).join();
         } catch (CompletionException e) {
             throw e.getCause() instanceof RaftlogException failed ? failed : e;

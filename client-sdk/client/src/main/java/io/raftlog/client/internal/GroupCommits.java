@@ -58,9 +58,9 @@ final class GroupCommits implements OffsetCommits {
     }
 
     /**
-     * Commits the offsets only if the member has had all their partitions without interruption. A member that lost a
-     * partition and got it back has dropped its output, and reads the records again. Its earlier offsets would skip
-     * them, and its earlier transaction would repeat their output.
+     * Commits the offsets only if the member has owned all their partitions without interruption. A member that lost a
+     * partition and got it back has dropped its output, and reads the records again. Committing its earlier offsets
+     * would skip these records, and committing its earlier transaction would duplicate their output.
      *
      * @param transaction committed together with the offsets; null if the records have no output
      */
@@ -98,9 +98,10 @@ final class GroupCommits implements OffsetCommits {
         return coordinator.abort(transaction);
     }
 
-    /** The committed offsets of those partitions that the member still has; 0 for none. */
+    /** The committed offsets of those partitions that the member still owns; 0 for a partition without a commit. */
     CompletableFuture<Map<OwnedPartition, Long>> committed(Collection<OwnedPartition> partitions) {
-        // In this order: the member joins again only after it has released what it lost.
+        // The identity is read before ownership is checked: a member rejoins with a new epoch only after it has
+        // released the partitions that it lost.
         MemberIdentity identity = membership.identity();
         Map<PartitionId, OwnedPartition> owned = new HashMap<>();
         partitions.stream().filter(stillHeld).forEach(partition -> owned.put(partition.id(), partition));
@@ -125,7 +126,7 @@ final class GroupCommits implements OffsetCommits {
     private final class Commit {
         private final Request request;
         private final long deadlineNanos = timer.clock().nanoTime() + timeout.toNanos();
-        /** Whether an earlier attempt may have committed the offsets that are left. */
+        /** Whether an earlier attempt may have committed the offsets that remain to be retried. */
         private volatile boolean inDoubt;
 
         Commit(Request request) {
@@ -181,7 +182,7 @@ final class GroupCommits implements OffsetCommits {
                     .orElseGet(() -> refused.values().iterator().next()));
             if (first.code() == ErrorCode.PARTITION_NOT_OWNED
                     && offsets.keySet().stream().anyMatch(stillHeld)) {
-                // A full heartbeat revokes the partition from this member.
+                // The member still believes that it owns the partition. A full heartbeat makes it learn otherwise.
                 membership.confirm();
             }
             // The coordinator validates an offset at the partition's leader, which may be unavailable during an

@@ -27,7 +27,7 @@ import java.util.function.Function;
 final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
     /** Handles records after the handler's last attempt. */
     interface Results<K, V> {
-        /** A record has failed for the last time. If this throws, the subscription stops. */
+        /** Called when the last retry of a record has failed. If this method throws, the subscription stops. */
         void failed(ConsumerRecord<K, V> record, int attempts, Throwable why) throws Exception;
 
         /** How many finished records of the partition are held in memory until they are committed. */
@@ -35,7 +35,7 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
             return 0;
         }
 
-        /** Another member reads the partition from now on. */
+        /** Called when this member no longer owns the partition. */
         default void ended(TopicPartition partition) {}
     }
 
@@ -57,7 +57,7 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
     private boolean retryScheduled;
 
     /**
-     * @param laneOf records of a partition with equal lanes stay in order
+     * @param laneOf gives the ordering key of a record; records of a partition with equal keys are processed in order
      * @param permits how many records may be started before {@link #permit} is called
      * @param resumeAt reading a paused partition resumes at this many unfinished records
      * @param stop called with the reason if processing cannot continue
@@ -91,7 +91,9 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
         return key == null ? "no key" : ByteBuffer.wrap(key);
     }
 
-    /** Runs when a partition that is being revoked, or had too many unfinished records, has made progress. */
+    /**
+     * Sets the action to run when a partition makes progress while it is being revoked or is paused for backpressure.
+     */
     void onProgress(Runnable action) {
         progressed = action;
     }
@@ -205,7 +207,7 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
         }
     }
 
-    /** Waits until no record is being processed. No new one may be started meanwhile. */
+    /** Waits until no record is being processed. The caller must ensure that no new record starts meanwhile. */
     synchronized void awaitIdle() {
         boolean interrupted = false;
         while (work.running() > 0) {

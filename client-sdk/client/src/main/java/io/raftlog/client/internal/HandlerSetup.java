@@ -17,7 +17,7 @@ import java.util.function.Function;
 /**
  * A handler and its settings, before it starts.
  *
- * @param laneOf records of a partition with equal lanes stay in order
+ * @param laneOf gives the ordering key of a record; records of a partition with equal keys are processed in order
  * @param permits how many records may be started at first
  */
 record HandlerSetup<K, V>(

@@ -31,7 +31,7 @@ final class HandlerSubscription<K, V> implements Subscription {
 
     /**
      * @param cause completes with the reason when processing must stop
-     * @param resource closed at the end
+     * @param resource a resource that is closed when the subscription ends
      */
     HandlerSubscription(
             SubscribedConsumer<K, V> consumer,

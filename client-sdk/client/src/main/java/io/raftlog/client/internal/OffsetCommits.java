@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 /** Commits the offsets of a group member, one commit at a time, in the order of the calls. */
 interface OffsetCommits {
     /**
-     * Completes once the offsets are committed, and all commits before have ended. Fails with the first refusal.
+     * Commits the offsets after all earlier commits have ended. The future fails with the first refusal.
      *
      * @param rewind whether an offset may be lower than the committed one
      */

@@ -177,7 +177,7 @@ final class PartitionReaders<K, V> {
             Optional<FetchEvent.Failed> error = each.reader.error();
             if (error.isPresent() && !each.isPaused()) {
                 long position = each.reader.position();
-                // Fetching starts again, so that a later poll can succeed.
+                // The seek restarts fetching, so that a later poll can succeed.
                 FetchEvent.Failed why = error.get();
                 if (why.failure().code() != ErrorCode.OFFSET_OUT_OF_RANGE) {
                     seek(each.name, position);

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The processing of an application that polls: each poll confirms the records of the one before.
+ * Tracks progress for an application that polls: each poll marks the records of the previous poll as processed.
  *
  * <p>Confined to the consumer's thread, except for {@link #inFlight}.
  */

@@ -190,7 +190,10 @@ abstract class ReadingConsumer<K, V> implements Consumer<K, V> {
         }
     }
 
-    /** Runs before closing, while the consumer still works. Skipped if another thread does not stop using it. */
+    /**
+     * Runs before closing, while the consumer still works. Skipped if another thread is still using the consumer after
+     * the close timeout.
+     */
     abstract void beforeClose();
 
     /** Runs at the end of {@link #close}, even if {@link #beforeClose} failed or was skipped. */

@@ -21,14 +21,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe, if the serdes are.
  *
- * @param anyPartition chooses for records that have neither partition nor key
+ * @param anyPartition chooses the partition for records that have neither a partition nor a key
  */
 record RecordEncoder<K, V>(
         Serde<K> keys, Serde<V> values, Partitioner partitioner, ToIntFunction<CachedTopic> anyPartition) {
     /** The same partitions as Kafka's clients choose. */
     static final Partitioner BY_KEY = (topic, key, count) -> KeyPartitioner.partitionFor(key, count);
 
-    /** The same for records of other types. */
+    /** A copy of this encoder with other serdes. */
     <A, B> RecordEncoder<A, B> as(Serde<A> otherKeys, Serde<B> otherValues) {
         return new RecordEncoder<>(otherKeys, otherValues, partitioner, anyPartition);
     }

@@ -7,15 +7,15 @@ import java.util.OptionalLong;
 
 /** Tracks how far the application has processed the records of a group member. */
 interface RecordProcessing<K, V> {
-    /** A poll begins. */
+    /** Called when a poll begins. */
     void onPollStart();
 
-    /** These records are passed to the application now. */
+    /** Called with the records that are about to be passed to the application. */
     void delivered(ConsumerRecords<K, V> records);
 
     /**
-     * The offset that may be committed automatically: everything delivered before it is processed. Empty if nothing
-     * was.
+     * The offset that may be committed automatically: all records delivered before it are processed. Empty if there is
+     * no such offset yet.
      */
     OptionalLong processed(TopicPartition partition);
 

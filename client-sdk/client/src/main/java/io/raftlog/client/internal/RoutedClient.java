@@ -36,7 +36,7 @@ public final class RoutedClient implements RaftlogClient {
     private RoutedClient(ClusterRouter router, Function<ClusterRouter, CoordinatorClient> coordinator) {
         this.router = router;
         this.coordinator = coordinator.apply(router);
-        // Unbounded, because a callback may wait for another future.
+        // The pool is unbounded, because a callback may block on another future.
         this.callbacks = new ThreadPoolExecutor(
                 0,
                 Integer.MAX_VALUE,

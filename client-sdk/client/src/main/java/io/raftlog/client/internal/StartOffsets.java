@@ -22,8 +22,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Finds where a group member begins to read newly assigned partitions: at the committed offset; without one at the
- * first record if the partition was added after the group began, else where {@link StartFrom} says.
+ * Finds where a group member begins to read newly assigned partitions. It begins at the committed offset if there is
+ * one. Otherwise it begins at the first record if the partition was added after the group began to read the topic, and
+ * else where {@link StartFrom} says.
  *
  * <p>Thread-safe.
  */
@@ -54,7 +55,7 @@ final class StartOffsets {
     /**
      * Where to begin.
      *
-     * @param found whether the offset was looked up, not committed; a later lookup could give another one
+     * @param found whether the offset came from a lookup that could give another result later, and so must be committed
      */
     record Start(OwnedPartition partition, long offset, boolean found) {}
 

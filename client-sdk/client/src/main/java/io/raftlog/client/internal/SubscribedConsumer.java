@@ -56,7 +56,7 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
     private long nextCommitNanos = router.clock().nanoTime();
     private CompletableFuture<Void> lastCommit = CompletableFuture.completedFuture(null);
 
-    /** Exists once the consumer has subscribed. */
+    /** The state of the group membership, which exists once the consumer has subscribed. */
     private record Group<K, V>(GroupSession membership, OffsetCommits commits, AssignmentReconciler<K, V> reconciler) {}
 
     SubscribedConsumer(
@@ -207,7 +207,7 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
         });
     }
 
-    /** Includes lost partitions: the group refuses them and says who has them now. */
+    /** Commits all delivered records, even those of lost partitions: the coordinator's refusal names the new owner. */
     private CompletableFuture<Void> commitDelivered() {
         activeAtNanos = router.clock().nanoTime();
         Map<OwnedPartition, Long> offsets = new HashMap<>();
@@ -232,7 +232,10 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
         return joined().commits().commit(offsets, rewind);
     }
 
-    /** For a partition that is not assigned here, the group's refusal says who has it. */
+    /**
+     * The owned partition of this name. If it is not assigned to this member, returns a stand-in, so that the request
+     * is sent anyway and the coordinator's refusal names the owner.
+     */
     private OwnedPartition partition(TopicPartition name) {
         OwnedPartition owned = held.get(name);
         if (owned != null) {

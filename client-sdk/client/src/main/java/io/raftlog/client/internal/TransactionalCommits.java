@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 final class TransactionalCommits implements OffsetCommits {
-    /** Bounds how long a crashed member blocks the readers of its output and its successor. */
+    /** Limits how long a crashed member blocks the readers of its output and the next owner of its partitions. */
     private static final Duration TRANSACTION_TIMEOUT = Duration.ofSeconds(10);
 
     private static final int BATCH_BYTES = 64 << 10;
@@ -137,7 +137,9 @@ final class TransactionalCommits implements OffsetCommits {
         }
     }
 
-    /** Names the topic: nodes know only the id of one that was deleted. */
+    /**
+     * A failure that names the deleted output topic, if there is one. A node's error has only the id of such a topic.
+     */
     private Optional<Failure> deletedTopic(List<EncodedRecord> records) {
         return records.stream()
                 .map(EncodedRecord::topic)
@@ -177,7 +179,8 @@ final class TransactionalCommits implements OffsetCommits {
     }
 
     /**
-     * Resolves a commit with an unknown outcome. Offsets and output are committed atomically, so the offsets decide it.
+     * Resolves a commit with an unknown outcome. Offsets and output are committed atomically, so the committed offsets
+     * show whether the commit succeeded.
      */
     private void resolveInDoubt() {
         if (inDoubt.isEmpty()) {

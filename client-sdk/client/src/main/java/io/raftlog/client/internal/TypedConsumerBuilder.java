@@ -275,7 +275,7 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
                 values);
     }
 
-    /** On the wire an empty name means "none". The coordinator checks all other rules. */
+    /** Rejects an empty name, which on the wire would mean "none". The coordinator checks all other rules. */
     private static String requireName(String what, String name) {
         if (name.isEmpty()) {
             throw new IllegalArgumentException(what + " is empty");

@@ -62,7 +62,7 @@ final class TypedProducer<K, V> implements Producer<K, V> {
             CompletableFuture<RecordMetadata> future = sendOrFail(record, topic.get(), 0);
             return isBufferFull(future) ? Optional.empty() : Optional.of(future);
         }
-        // The next attempt finds the topic, or fails with its own error.
+        // The lookup runs in the background. A later trySend uses its result: the topic, or the lookup's error.
         CompletableFuture<CachedTopic> lookup = lookups.computeIfAbsent(
                 record.topic(), name -> router.metadata().topic(name));
         if (!lookup.isDone()) {

@@ -22,8 +22,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Calls a {@link RecordProcessor}, and keeps what it has written for each record until that is committed. A processor
- * that throws has written nothing.
+ * Calls a {@link RecordProcessor}, and keeps its output for each record until that output is committed. If the
+ * processor throws, its output for that record is discarded.
  *
  * <p>Thread-safe.
  */

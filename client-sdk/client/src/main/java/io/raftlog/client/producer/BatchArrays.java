@@ -8,8 +8,8 @@ import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 
 /**
- * Reuses the arrays of finished batches, because a new array has to be zeroed first. Keeps a few of each length that a
- * batch grows through, at most an eighth of the producer's buffer.
+ * Pools the arrays of finished batches, because a new array has to be zeroed first. The pool keeps a few arrays of each
+ * size that a growing batch uses, in total at most an eighth of the producer's buffer size.
  *
  * <p>Thread-safe.
  */
@@ -19,7 +19,7 @@ final class BatchArrays implements ByteArrays {
     private final Map<Integer, Queue<byte[]>> free = new HashMap<>();
 
     BatchArrays(int batchBytes, long bufferBytes) {
-        // The lengths below that of a full batch add up to less than twice its length.
+        // The array sizes below a full batch add up to less than twice the size of a full batch.
         int perLength = (int) Math.max(1, Math.min(1_000, bufferBytes / BUFFER_PER_LENGTH / batchBytes));
         for (int length = RecordBatchBuilder.FIRST_CAPACITY; length < batchBytes; length *= 2) {
             free.put(length, new ArrayBlockingQueue<>(perLength));

@@ -27,8 +27,8 @@ final class DeliveryFailures {
     }
 
     void refused(Failure failure) {
-        // If the leader refuses for lack of space, the other nodes that are tried only say that they do not lead. That
-        // must not hide the reason.
+        // After the leader refuses with STORAGE_FULL, the other nodes that are tried return NOT_LEADER. That error must
+        // not hide the real cause.
         if (failure.code() != ErrorCode.NOT_LEADER || !isStorageFull(last)) {
             last = failure;
         }

@@ -43,7 +43,8 @@ final class MemoryBudget {
         }
         lock.lockInterruptibly();
         try {
-            // A release that comes after the attempts below have failed sees this, and waits for the lock.
+            // The counter is incremented first: a release after a failed take below then sees a waiter, and takes the
+            // lock to signal it.
             waiting.incrementAndGet();
             long left = timeoutNanos;
             while (!take(bytes)) {

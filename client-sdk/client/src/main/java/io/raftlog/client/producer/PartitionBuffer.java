@@ -21,7 +21,7 @@ final class PartitionBuffer {
     /** The result of adding a record. */
     enum Added {
         TO_OPEN_BATCH,
-        /** It is the first of its batch: the caller must make sure that the batch is sent in time. */
+        /** The record is the first of its batch: the caller must make sure that the batch is sent in time. */
         AS_FIRST,
         /** A batch became full; the record is the first of the next one. */
         AFTER_FULL_BATCH,

@@ -11,13 +11,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The closed batches of one partition until they are settled: decides which may be sent now, assigns sequences, and
- * interprets the responses. Batches are settled in order, each once.
+ * Holds the closed batches of one partition until they are settled, that is, have succeeded or failed. Decides which
+ * may be sent now, assigns sequences, and interprets the responses. Batches are settled in order, each once.
  *
  * <p>A batch is <em>in doubt</em> once an attempt ended without a definite response: it may have been appended. It
- * keeps its identity and sequence, so that a retry cannot append it twice. A batch that was certainly not appended
- * leaves a gap in the sequences of its identity. Nothing after the gap can be appended either, so those batches may get
- * a new identity and sequence.
+ * keeps its identity (producer id and epoch) and sequence, so that a retry cannot append it twice. A batch that was
+ * certainly not appended leaves a gap in the sequences of its identity. The batches after the gap cannot be appended
+ * either, so they may get a new identity and sequence.
  *
  * <p>Has no clock and does no I/O. Confined to the sender's loop.
  */
@@ -49,12 +49,12 @@ final class PartitionLane {
     /** The number of batches that may be in flight; 1 until the node is known to lead. */
     private int window = 1;
 
-    /** After a refusal out of order, everything in flight must end before the next batch is sent. */
+    /** Set after an out-of-order or overload refusal: nothing is sent until all batches in flight have ended. */
     private boolean draining;
 
     /**
-     * The first batch of an identity that ended without a definite response; later batches may be refused because it is
-     * missing.
+     * The first batch of an identity that failed with an unknown outcome. If it was not appended, the leader refuses
+     * later batches of that identity as out of order.
      */
     private @Nullable Abandoned abandoned;
 
@@ -108,9 +108,9 @@ final class PartitionLane {
     /**
      * The next batches to send in one request; they count as in flight from now on. Empty if there are none.
      *
-     * <p>The batches of a request become one Raft entry, which costs as much as an entry with a single batch. So if
-     * there is more than one request's worth, half of the allowed batches are sent at a time: while the leader
-     * replicates one half, the other half already waits there.
+     * <p>The batches of a request become one Raft entry, which costs as much as an entry with a single batch. So a
+     * request carries up to half of the batches that may be in flight: while the leader replicates one half, the other
+     * half is already waiting at the leader.
      *
      * @param maxBytes the limit for the request, unless it has only one batch
      */
@@ -232,7 +232,8 @@ final class PartitionLane {
             draining = true;
             return Next.CONTINUE;
         }
-        // Nothing before it is missing, so the partition has forgotten this identity, or an earlier failure broke it.
+        // No earlier batch is pending. So the partition has expired this identity, or an earlier failure left a gap in
+        // its sequences.
         if (batch.isInDoubt()) {
             failUnknown(
                     batch,
@@ -251,7 +252,7 @@ final class PartitionLane {
         requeueInFlight(1);
     }
 
-    /** The connection broke for this reason. If it is definite, there was no connection, and nothing was sent. */
+    /** Handles a broken connection. A definite failure means that no connection existed, so nothing was sent. */
     void onDisconnect(Failure why) {
         failures.disconnected(why);
         requeueInFlight(why.definite() ? 0 : 1);
@@ -268,7 +269,7 @@ final class PartitionLane {
         draining = false;
     }
 
-    /** Ends batches whose deadline is over. */
+    /** Fails the batches whose deadline has passed. */
     void expire(long nowNanos) {
         while (!pending.isEmpty() && pending.get(0).isExpired(nowNanos)) {
             ProducerBatch head = pending.get(0);
@@ -280,7 +281,7 @@ final class PartitionLane {
         }
     }
 
-    /** Ends all batches, each with a failure that says whether it may have been appended. */
+    /** Fails all batches. Each failure says whether its batch may have been appended. */
     void failAll(Failure failure) {
         onDisconnect();
         for (ProducerBatch batch : List.copyOf(pending)) {
@@ -320,7 +321,10 @@ final class PartitionLane {
         end(batch, failure.unknown());
     }
 
-    /** This batch was certainly not appended, so none of those after it in the same identity can be. */
+    /**
+     * Takes identity and sequence from the batch at {@code index}, which was certainly not appended, and from later
+     * batches, which cannot be appended after the gap.
+     */
     private void notAppendedFrom(int index) {
         boolean anySent = false;
         ProducerBatch first = pending.get(index);

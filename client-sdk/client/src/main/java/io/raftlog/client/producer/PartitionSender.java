@@ -36,8 +36,9 @@ final class PartitionSender {
         void later(long delayNanos, Runnable task);
 
         /**
-         * Calls {@link #begin} once there is a producer identity: a new one, or the producer's first one. In a
-         * transaction there is no other; then {@link #failAll}.
+         * Calls {@link #begin} once there is a producer identity: a new one if {@code fresh} is set, otherwise the
+         * producer's first. A transaction cannot get a new identity, so in that case {@link #failAll} is called
+         * instead.
          */
         void findIdentity(PartitionSender sender, boolean fresh);
 
@@ -98,11 +99,11 @@ final class PartitionSender {
         this.pausedUntilNanos = router.clock().nanoTime();
     }
 
-    /** Batches must not exceed the topic's limit. A single record may; then the node refuses it. */
+    /** The batch size, capped at the topic's limit. A single larger record is still sent, and the node refuses it. */
     private static int batchBytes(int wanted, CachedTopic topic) {
         int limit = topic.maxMessageBytes();
-        // The limit also holds after the leader has compressed the batch, which can enlarge incompressible data: by a
-        // sixth with snappy.
+        // The limit also applies after the leader has compressed the batch. Compression can enlarge incompressible
+        // data, by a sixth with snappy.
         int headroom = topic.isCompressedByLeader() ? limit / 6 + 64 : 0;
         return Math.max(RecordBatch.HEADER_BYTES, Math.min(wanted, limit - headroom));
     }
@@ -111,7 +112,10 @@ final class PartitionSender {
         return buffer;
     }
 
-    /** Called with each record, from any thread: the topic may have other limits and more partitions by now. */
+    /**
+     * Updates the cached topic, whose limits or partition count may have changed. Called for each record, from any
+     * thread.
+     */
     @SuppressWarnings("ReferenceEquality") // Topics may have thousands of partitions; this runs for each record.
     void updateTopic(CachedTopic latest) {
         if (latest != topic) {
@@ -137,7 +141,8 @@ final class PartitionSender {
     }
 
     /**
-     * Called from any thread. True if the caller must schedule {@link #signalled}, because that has not been done yet.
+     * Requests a wakeup, from any thread. Returns true if none is pending; the caller must then schedule
+     * {@link #signalled}.
      */
     boolean signal() {
         return signalled.compareAndSet(false, true);
@@ -163,7 +168,8 @@ final class PartitionSender {
         // The process may have been suspended since the last sweep.
         lane.expire(now);
         sendAll(now);
-        // This comes before futures complete, because their callbacks may send the next record at once.
+        // The sticky partition is switched before futures complete, because their callbacks may send the next record at
+        // once.
         if (isIdle()) {
             owner.leave(this);
         }
@@ -246,7 +252,8 @@ final class PartitionSender {
             try {
                 bytes = batch.encode();
             } catch (Throwable e) {
-                // The codec's native library may be missing, or memory. Handled like an oversized batch.
+                // The codec's native library may be missing, or memory exhausted. The batch fails like an oversized
+                // one.
                 lane.refused(batch, batch.attempts, notEncoded(e));
                 break;
             }
@@ -327,8 +334,8 @@ final class PartitionSender {
     }
 
     /**
-     * Called periodically: ends batches whose deadline is over, and leaves a stalled leader if a newer one is known.
-     * Returns whether the leader is stalled.
+     * Called periodically: fails batches whose deadline has passed, and switches from a stalled leader to a newer one
+     * if one is known. Returns whether the leader is stalled.
      */
     boolean sweep(long stallNanos) {
         long now = router.clock().nanoTime();
@@ -345,7 +352,7 @@ final class PartitionSender {
         return stalled;
     }
 
-    /** The partition does not exist any more. */
+    /** Fails all batches and accepts no more records, because the partition no longer exists. */
     void fail(Failure failure) {
         buffer.closeForAppends();
         failAll(failure);

@@ -10,7 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The closed records of one partition, and their state in the {@link PartitionLane}.
+ * A closed batch of one partition, and its state in the {@link PartitionLane}.
  *
  * <p>Confined to the sender's loop.
  */
@@ -35,7 +35,7 @@ final class ProducerBatch {
 
     // The fields below belong to the lane.
     Status status = Status.WAITING;
-    /** Also the number of the latest attempt. */
+    /** The number of attempts so far, which is also the number of the latest attempt. */
     int attempts;
     /** The first attempt under the current identity. Responses to earlier attempts are ignored. */
     int firstAttempt = 1;
@@ -57,8 +57,8 @@ final class ProducerBatch {
     private long sentAtNanos;
 
     /**
-     * @param reservedBytes reserved in the memory budget
-     * @param deadlineNanos by the client's clock
+     * @param reservedBytes the bytes that the records have reserved in the memory budget
+     * @param deadlineNanos the delivery deadline, by the client's clock
      */
     ProducerBatch(
             RecordBatchBuilder records, List<DeliveryCallback> deliveries, long reservedBytes, long deadlineNanos) {
@@ -82,8 +82,8 @@ final class ProducerBatch {
     }
 
     /**
-     * Whether it must not be retried: its deadline is over, or a partition that appended it may have forgotten that by
-     * now.
+     * Whether the batch must not be retried: its deadline has passed, or it is in doubt and the partition may have
+     * expired the producer state that would deduplicate a retry.
      */
     boolean isExpired(long nowNanos) {
         return deadlineNanos - nowNanos <= 0 || (isInDoubt() && nowNanos - firstSentAtNanos >= MAX_RETRY_WINDOW_NANOS);
@@ -121,8 +121,8 @@ final class ProducerBatch {
     }
 
     /**
-     * Reuses the array if it is certainly not read any more: the batch was sent once, and its response proves that all
-     * of it has arrived. Otherwise the transport may still be reading an attempt, and the array is left to the garbage
+     * Returns the array to the pool if nothing can still read it: the batch was sent once, and the response proves that
+     * all its bytes have arrived. Otherwise the transport may still be reading the array, so it is left to the garbage
      * collector.
      */
     void release() {

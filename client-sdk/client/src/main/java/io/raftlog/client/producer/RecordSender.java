@@ -91,7 +91,7 @@ public final class RecordSender implements AutoCloseable {
         return new RecordSender(router, settings, true);
     }
 
-    /** All records from now on belong to this transaction. Those of the one before must be settled. */
+    /** Assigns all later records to this transaction. The records of the previous transaction must be settled first. */
     public void begin(ProducerIdentity transaction) {
         loop.execute(() -> {
             firstIdentity = transaction;
@@ -115,8 +115,8 @@ public final class RecordSender implements AutoCloseable {
     }
 
     /**
-     * Takes a record. Waits at most {@code maxBlock} for room in the buffer; never in a callback. If a failure is
-     * returned, the record was not taken, and {@code delivery} is not called.
+     * Buffers a record. Waits at most {@code maxWaitNanos} for room in the buffer, but never when called from a
+     * callback. If a failure is returned, the record was not buffered, and {@code delivery} is not called.
      */
     public Optional<Failure> append(EncodedRecord record, DeliveryCallback delivery, long maxWaitNanos) {
         CachedTopic topic = record.topic();
@@ -219,7 +219,7 @@ public final class RecordSender implements AutoCloseable {
             all.forEach(sender -> sender.flush(settled));
             settled.run();
         });
-        // Unlike a callback, this leaves nothing behind in the future that completes only at close.
+        // anyOf is used because a callback added to `ended` on every flush would stay in memory until close.
         CompletableFuture.anyOf(done, ended).join();
     }
 
@@ -230,7 +230,7 @@ public final class RecordSender implements AutoCloseable {
         if (ended.isDone()) {
             return;
         }
-        // An append that saw the sender open may still be about to add its record.
+        // The flush is repeated, because a concurrent append that saw the sender open may still add its record.
         do {
             flush();
         } while (unsettled.get() > 0);

@@ -16,7 +16,10 @@ import java.util.stream.IntStream;
  * <p>Thread-safe.
  */
 final class StickyPartitions {
-    /** Long enough for records to share Raft entries, short enough not to delay readers of the other partitions. */
+    /**
+     * The longest stay on one partition: long enough for records to share Raft entries, and short enough not to delay
+     * the readers of other partitions.
+     */
     static final long MAX_STAY_NANOS = 50_000_000;
 
     /** How many batches a partition may be ahead of the others. */
@@ -51,8 +54,8 @@ final class StickyPartitions {
     }
 
     /**
-     * A batch became full. Staying saves requests only if there is a backlog; otherwise it only delays the readers of
-     * other partitions.
+     * Called when a batch became full. The producer stays on the partition only if there is a backlog, because only
+     * then does staying save requests. Otherwise it would just delay the readers of other partitions.
      */
     void filledBatch(CachedTopic topic, int partition, boolean backlogged, long nowNanos) {
         stays.computeIfPresent(topic.id(), (id, known) -> {
@@ -66,7 +69,10 @@ final class StickyPartitions {
         });
     }
 
-    /** A batch was sent before it was full; staying may fill the next one. */
+    /**
+     * Called when a batch was sent before it was full. Switches only if the stay has expired, because staying may fill
+     * the next batch.
+     */
     void mayLeave(CachedTopic topic, int partition, long nowNanos) {
         Stay known = stays.get(topic.id());
         if (known != null && known.isExpired(nowNanos)) {
@@ -74,14 +80,16 @@ final class StickyPartitions {
         }
     }
 
-    /** Switches to the next partition, if this is the current one. */
+    /** Switches to the next partition, if {@code partition} is the current one. */
     void leave(CachedTopic topic, int partition, long nowNanos) {
         stays.computeIfPresent(
                 topic.id(),
                 (id, known) -> known.partition() == partition ? known.next(topic.partitionCount(), nowNanos) : known);
     }
 
-    /** All partitions in random order, so that producers spread. Does not begin with {@code last}. */
+    /**
+     * All partitions in random order, so that producers spread their load. The list does not begin with {@code last}.
+     */
     private static List<Integer> shuffled(int count, int last) {
         List<Integer> order = new ArrayList<>(IntStream.range(0, count).boxed().toList());
         Collections.shuffle(order);

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Immutable.
  *
  * @param metadataLeaderId 0 if there is none
- * @param version of the metadata; 0 if unknown
- * @param awaited founding nodes that have not joined yet. Clients cannot call these addresses
+ * @param version the version of the metadata; 0 if unknown
+ * @param awaited the peer addresses of founding nodes that have not joined yet; clients cannot call these addresses
  */
 public record CachedCluster(
         String clusterId,

@@ -12,7 +12,7 @@ import java.util.UUID;
  *
  * <p>Immutable.
  *
- * @param info as a node described it
+ * @param info the topic as a node described it
  */
 public record CachedTopic(UUID id, TopicInfo info) {
     private static final String MAX_MESSAGE_BYTES = "max.message.bytes";
@@ -28,7 +28,7 @@ public record CachedTopic(UUID id, TopicInfo info) {
         return info.getName();
     }
 
-    /** In order of their numbers and without gaps. */
+    /** The partitions, ordered by number and without gaps. */
     public List<PartitionInfo> partitions() {
         return info.getPartitionsList();
     }
@@ -42,7 +42,7 @@ public record CachedTopic(UUID id, TopicInfo info) {
         try {
             return Integer.parseInt(info.getEffectiveConfigsOrDefault(MAX_MESSAGE_BYTES, UNLIMITED));
         } catch (NumberFormatException e) {
-            // A newer node may use another format. It checks the size in any case.
+            // A newer node may write the value in another format. The node checks the batch size in any case.
             return Integer.MAX_VALUE;
         }
     }

@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs short tasks after a delay, on a thread of its own. For each task either the task itself runs or, if the timer is
- * closed before, its replacement, so that no future stays incomplete.
+ * Runs short tasks after a delay, on its own thread. If the timer is closed before a task is due, the task's
+ * {@code whenClosed} action runs instead, so that no future stays incomplete.
  *
  * <p>Thread-safe.
  */
@@ -59,7 +59,10 @@ public final class ClientTimer implements AutoCloseable {
         waiting.forEach(Waiting::close);
     }
 
-    /** Removing it from the set decides which of the two runs. */
+    /**
+     * A scheduled task. Whoever removes it from {@code waiting} runs it or its {@code whenClosed}, so only one of them
+     * runs.
+     */
     private final class Waiting implements Runnable {
         private final Runnable task;
         private final Runnable whenClosed;

@@ -13,7 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Translates between protocol messages and the client's types. Decides nothing. */
+/** Translates between protocol messages and the client's types. Contains no other logic. */
 public final class ClientWire {
     private ClientWire() {}
 
@@ -32,7 +32,7 @@ public final class ClientWire {
         return Failure.of(error);
     }
 
-    /** @throws IllegalArgumentException if it is no address that can be called */
+    /** @throws IllegalArgumentException if no connection can be made to this host and port */
     public static NodeAddress address(String host, int port) {
         return new NodeAddress(host, port).requireDialable();
     }

@@ -26,7 +26,9 @@ final class ClusterBinding implements ClientInterceptor {
         this.clusterId = new AtomicReference<>(clusterId);
     }
 
-    /** Binds to the first id, and throws {@link CallFailedException} for any other one. */
+    /**
+     * Binds the client to the first cluster id that is reported. Throws {@link CallFailedException} for any other id.
+     */
     void require(NodeAddress node, String reported) {
         clusterId.compareAndSet(null, reported);
         String own = clusterId.get();

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client's copy of the metadata: everything at the start, then periodic refreshes of the topics in use.
+ * The client's metadata cache. It loads all topics at the start, then periodically refreshes the topics in use.
  *
  * <p>Nodes respond from their own copies, which may be stale. So a topic counts as deleted only if all responding nodes
  * agree, and a response older than the cached copy is used only if no node has a newer one.
@@ -92,7 +92,7 @@ public final class ClusterMetadata {
         });
     }
 
-    /** The current topic; does not use the cache. */
+    /** Looks up the topic at the nodes, bypassing the cache. */
     public CompletableFuture<CachedTopic> lookUp(String name) {
         return new TopicLookup(this, name, null).start(nodes.get());
     }
@@ -150,7 +150,10 @@ public final class ClusterMetadata {
         return received;
     }
 
-    /** If no reachable node has a newer copy, the older one is used. */
+    /**
+     * Falls back to a stale response when no node had a current one. If there is no response at all, throws the
+     * failure.
+     */
     private static CachedCluster orElse(@Nullable CachedCluster older, Throwable thrown) {
         if (older == null) {
             throw new CallFailedException(CallFailedException.failureOf(thrown));
@@ -159,8 +162,8 @@ public final class ClusterMetadata {
     }
 
     /**
-     * @param known the version that was cached when the request was sent; the response counts as current unless the
-     *     cache has changed since
+     * @param known the version that was cached when the request was sent; if the cache still has this version, the
+     *     older response replaces it
      */
     private synchronized CachedCluster acceptOlder(CachedCluster older, long known) {
         return view.version() == known ? replace(older) : adopt(older);

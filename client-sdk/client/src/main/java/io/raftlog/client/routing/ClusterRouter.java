@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class ClusterRouter implements AutoCloseable {
-    /** Thread-safe. */
+    /** A {@link Random}, because the generator must be thread-safe. */
     private static final RandomGenerator RANDOM = new Random();
 
     private static final Duration MAX_ATTEMPT_TIMEOUT = Duration.ofSeconds(3);
@@ -76,7 +76,7 @@ public final class ClusterRouter implements AutoCloseable {
     /**
      * Connects to the cluster, and returns when a node has responded.
      *
-     * @param clusterId the expected cluster; null for that of the first response
+     * @param clusterId the id of the expected cluster; null to accept the cluster of the first node that responds
      * @throws CallFailedException if no node responds
      */
     public static ClusterRouter connect(
@@ -110,7 +110,7 @@ public final class ClusterRouter implements AutoCloseable {
         return metadata;
     }
 
-    /** For short tasks only. */
+    /** The client's shared timer, which must run only short tasks. */
     public ClientTimer timer() {
         return timer;
     }
@@ -256,7 +256,7 @@ public final class ClusterRouter implements AutoCloseable {
     /**
      * Sends an idempotent request to the group coordinator, with retries until the timeout.
      *
-     * @param decode an exception of it counts as a failure of the attempt
+     * @param decode converts the response; if it throws, the attempt counts as failed
      */
     public <Q, A extends Message, R> CompletableFuture<R> callCoordinator(
             MethodDescriptor<Q, A> method, Q request, Function<A, R> decode, Duration timeout) {

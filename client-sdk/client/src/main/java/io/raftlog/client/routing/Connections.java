@@ -23,7 +23,7 @@ final class Connections {
     private final String clientId;
     private final ClusterBinding cluster;
 
-    /** Least recently used first. */
+    /** The open connections, the least recently used first. */
     private final Map<NodeAddress, NodeConnection> open = new LinkedHashMap<>(16, 0.75F, true);
 
     /** Connections that accept no new calls and finish those in flight. */

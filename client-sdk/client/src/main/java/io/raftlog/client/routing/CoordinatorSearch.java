@@ -33,7 +33,10 @@ final class CoordinatorSearch {
         return current;
     }
 
-    /** A node that is still loading, or refuses the request for its content, remains the coordinator. */
+    /**
+     * Moves on to another node after a routing error or an unknown outcome. A node that is still loading, or that
+     * refuses the request's content, is still taken to be the coordinator.
+     */
     synchronized void failed(NodeAddress node, Failure failure) {
         boolean moved = !failure.definite() || isRoutingError(failure.code());
         if (node.equals(current) && moved) {

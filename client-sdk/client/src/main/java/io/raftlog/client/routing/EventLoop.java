@@ -110,6 +110,6 @@ public final class EventLoop {
         }
     }
 
-    /** @param dueNanos relative to {@link #origin}, so that timers can be ordered */
+    /** @param dueNanos the due time, relative to {@link #origin} so that timers can be ordered */
     private record Timer(long dueNanos, Runnable task) {}
 }

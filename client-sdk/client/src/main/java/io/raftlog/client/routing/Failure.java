@@ -45,7 +45,7 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
         return definite && code().retriable();
     }
 
-    /** The same failure for an operation that an earlier attempt may have applied. */
+    /** This failure with an unknown outcome, for an operation that an earlier attempt may have applied. */
     public Failure unknown() {
         return definite ? new Failure(refusal, false, leader) : this;
     }
@@ -132,8 +132,8 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
     }
 
     /**
-     * A node closes the connection of a client that cancels too many calls. This also ends all other calls on it, with
-     * the same code as a call that is too large; only the text differs.
+     * Whether the node closed the whole connection, as it does when a client cancels too many calls. The other calls on
+     * that connection then end with the same status code as a call that is too large; only the description differs.
      */
     private static boolean isConnectionError(Status status) {
         return status.getDescription() != null && status.getDescription().contains("HTTP/2 error code: ");

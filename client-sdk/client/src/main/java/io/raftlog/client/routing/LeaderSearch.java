@@ -25,7 +25,7 @@ public final class LeaderSearch {
     private final Backoff searching;
     private final Backoff busy;
 
-    /** The leader that failed. Only a hint with a higher term is followed without trying other replicas. */
+    /** The leader that failed. While it is set, a hint is followed directly only if it has a higher term. */
     private @Nullable LeaderHint distrusted;
 
     private @Nullable NodeAddress next;
@@ -65,8 +65,8 @@ public final class LeaderSearch {
     }
 
     /**
-     * The failed leader is skipped at first, because the other replicas learn of its successor earlier. If no successor
-     * appears, it may have recovered.
+     * Whether the replica is the failed leader and is still skipped. It is skipped at first, because the other replicas
+     * learn of its successor earlier. If no successor appears, it is tried again, because it may have recovered.
      */
     private boolean isSkipped(NodeAddress replica) {
         return distrusted != null

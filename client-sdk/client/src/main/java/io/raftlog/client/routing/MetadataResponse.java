@@ -12,7 +12,7 @@ import java.util.Optional;
  * <p>Immutable.
  *
  * @param fromMetadataLeader whether the node leads the metadata group, so that its copy is never behind
- * @param refusal why it has no information about the requested topic
+ * @param refusal the node's error for the requested topic, if there is one
  */
 record MetadataResponse(CachedCluster view, boolean fromMetadataLeader, Optional<Failure> refusal) {
     /** @throws CallFailedException if the response is invalid; the node is then treated as unreachable */

@@ -45,7 +45,10 @@ final class NameLookupLog implements Filter {
                 && (before == null || before.isLoggable(record));
     }
 
-    /** The first parameter names the channel, with its target in brackets. */
+    /**
+     * Whether a log record is about one of this client's channels. Its first parameter names the channel, with the
+     * target address in parentheses.
+     */
     private static boolean isOurs(Object @Nullable [] parameters) {
         return parameters != null
                 && parameters.length > 0

@@ -27,8 +27,8 @@ final class NodeConnection {
     private static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
 
     /**
-     * Needed because a machine without power neither accepts nor refuses a connection. Applies to each address of a
-     * name, and allows for one retransmission after a second.
+     * Limits a connection attempt, because a machine without power neither accepts nor refuses it. The timeout applies
+     * to each IP address of a host name, and allows for one TCP retransmission after a second.
      */
     private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(1_500);
 

@@ -6,7 +6,7 @@ package io.raftlog.client.routing;
  * <p>Immutable.
  */
 public sealed interface OffsetQuery {
-    /** The first offset kept. */
+    /** The log start offset. */
     record Earliest() implements OffsetQuery {}
 
     /** The end, after every record that was acknowledged before the query. */

@@ -32,8 +32,8 @@ public final class ProduceStream {
     /**
      * Sends batches of one partition in one request, in this order. Each gets its own response.
      *
-     * @param correlationId of the first batch; the following ones count up
-     * @param batches 1 to 64, or the node ends the stream; their bytes must not change any more
+     * @param correlationId the correlation id of the first batch; each following batch has the next higher id
+     * @param batches 1 to 64 batches, or the node ends the stream; their bytes must not change afterwards
      */
     public void send(long correlationId, PartitionId partition, List<ByteBuffer> batches) {
         ProduceRequest.Builder request =

@@ -5,7 +5,7 @@ package io.raftlog.client.routing;
  *
  * <p>Immutable.
  *
- * @param transactional whether it is that of one transaction: its batches count once that is committed
+ * @param transactional whether the identity belongs to one transaction, whose batches are visible once it is committed
  */
 public record ProducerIdentity(long producerId, short producerEpoch, boolean transactional) {
     public ProducerIdentity(long producerId, short producerEpoch) {

@@ -43,7 +43,7 @@ final class Retry<A> {
 
     /**
      * @param method the method that each attempt calls
-     * @param deadlineNanos by the timer's clock; no attempt starts after it
+     * @param deadlineNanos the deadline by the timer's clock; no attempt starts after it
      * @param backoffNanos the delay before each further attempt
      */
     static <A> CompletableFuture<A> untilDeadline(

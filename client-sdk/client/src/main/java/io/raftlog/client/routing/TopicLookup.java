@@ -56,8 +56,8 @@ final class TopicLookup {
                 found = fromMetadataLeader ? null : found;
             }
         }
-        // If the cached topic may be deleted, only the metadata leader can end the lookup early, because it is never
-        // stale.
+        // When checking whether a cached topic was deleted, only the metadata leader's response ends the lookup early,
+        // because only its copy is never stale.
         if (fromMetadataLeader
                 ? suspectedId != null || received.topic(name).isPresent()
                 : suspectedId == null && found != null) {

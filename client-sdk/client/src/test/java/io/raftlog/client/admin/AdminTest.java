@@ -182,8 +182,8 @@ class AdminTest {
         for (int dead : List.of(1, 3)) {
             NodeAddress address = cluster.node(dead).address();
             cluster.node(dead).kill();
-            // A change that is sent while its connection breaks is not retried, so the client must notice the break
-            // first.
+            // A change is not retried if its connection breaks. So this call makes the client notice the broken
+            // connection first.
             assertThatThrownBy(() -> client.admin().nodeStatus(address).join())
                     .cause()
                     .isInstanceOf(RaftlogException.class);

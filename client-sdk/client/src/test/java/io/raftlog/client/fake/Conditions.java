@@ -4,7 +4,10 @@ import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
-/** Waits for conditions: polls often, so that tests are fast, and for long, so that load does not fail them. */
+/**
+ * Waits for conditions. Polls often, so that tests are fast, and has a long timeout, so that a loaded machine does not
+ * fail them.
+ */
 public final class Conditions {
     public static final Duration TIMEOUT = Duration.ofSeconds(40);
 

@@ -52,7 +52,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** Nodes that share their topics by being in one process. */
+/** A cluster of fake nodes. They run in one process and share the same topic objects. */
 public final class FakeCluster implements AutoCloseable {
     /** Handles one batch of a produce request. The default appends and acknowledges it. */
     public interface ProduceFault {
@@ -118,7 +118,7 @@ public final class FakeCluster implements AutoCloseable {
         return foreignStreams;
     }
 
-    /** From now on these nodes are another cluster, with the same topics. */
+    /** Changes the cluster id, so that these nodes appear to be another cluster with the same topics. */
     public void becomes(String otherId) {
         id = otherId;
     }

@@ -45,7 +45,7 @@ import java.util.function.Function;
 /** The group calls of one node: node 1 delegates to the cluster's coordinator, and the others redirect to node 1. */
 final class FakeGroupService extends GroupsGrpc.GroupsImplBase {
     private static final Duration SESSION = Duration.ofSeconds(10);
-    /** The model ignores subscriptions. */
+    /** A placeholder subscription, because the model coordinator ignores subscriptions. */
     private static final GroupSubscription ANY = new GroupSubscription(Set.of("any"), "");
 
     private final FakeCluster cluster;

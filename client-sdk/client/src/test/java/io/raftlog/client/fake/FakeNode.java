@@ -58,7 +58,10 @@ public final class FakeNode {
         return server != null;
     }
 
-    /** On the same port as before; a client that tries to reach it may have taken that port for a moment. */
+    /**
+     * Starts the node, on its previous port if it had one. Binding is retried, because a client that tries to reach the
+     * node may occupy that port for a moment.
+     */
     public void start() {
         server = port == 0
                 ? bind()
@@ -87,7 +90,7 @@ public final class FakeNode {
         }
     }
 
-    /** All connections break; new ones are refused. */
+    /** Kills the node: all connections break, and new ones are refused. */
     public void kill() {
         Server running = server;
         if (running == null) {

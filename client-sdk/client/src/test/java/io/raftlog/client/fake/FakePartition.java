@@ -61,7 +61,7 @@ public final class FakePartition {
         return leaderEpoch;
     }
 
-    /** 0: there is no leader. */
+    /** Makes the node the leader in a new epoch. Node id 0 means that there is no leader. */
     public synchronized void elect(int nodeId) {
         leaderId = nodeId;
         leaderEpoch++;
@@ -119,7 +119,7 @@ public final class FakePartition {
         return all;
     }
 
-    /** Appends a batch, or says why not. */
+    /** Appends a batch, or returns the refusal. */
     public synchronized ProduceResponse append(ByteBuffer bytes) {
         RecordBatch batch = batchOf(copy(bytes));
         if (!batch.crcMatches()) {
@@ -171,7 +171,7 @@ public final class FakePartition {
         return ProduceResponse.newBuilder().setBaseOffset(stored.baseOffset()).build();
     }
 
-    /** Ends a transaction. As in the real log, its end has an offset, but no record that readers see. */
+    /** Ends a transaction. As in the real log, the marker takes an offset, but readers see no record for it. */
     synchronized void end(ProducerIdentity transaction, boolean committed) {
         Producer producer = new Producer(transaction.producerId(), transaction.producerEpoch());
         if (ended.add(producer) && open.remove(producer) != null) {
@@ -191,7 +191,10 @@ public final class FakePartition {
         return open.values().stream().min(Long::compare).orElse(nextOffset);
     }
 
-    /** The batches from the one with {@code offset} on, at least one if there is one. */
+    /**
+     * The batches from the one that contains {@code offset} on. The first is returned even if it exceeds
+     * {@code maxBytes}.
+     */
     synchronized ByteString read(long offset, int maxBytes) {
         ByteString read = ByteString.EMPTY;
         long end = stableOffset();

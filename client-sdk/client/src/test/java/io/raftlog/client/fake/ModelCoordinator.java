@@ -29,11 +29,11 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The simplest possible coordinator of one group: a target for each member. A partition is assigned only once its
- * former owner no longer reports it as held, and only the owner commits its offset.
+ * A minimal coordinator of one group, which computes a target assignment for each member. A partition is assigned only
+ * once its former owner no longer reports it as held, and only the owner commits its offset.
  */
 public final class ModelCoordinator implements CoordinatorClient {
-    /** Of all transactions; each has an epoch of its own. */
+    /** The producer id that all transactions share. Each transaction has its own epoch. */
     private static final long PRODUCER = 7;
 
     private static final class Member {
@@ -100,7 +100,7 @@ public final class ModelCoordinator implements CoordinatorClient {
         all.forEach(each -> each.complete(true));
     }
 
-    /** Applies from the next response on. */
+    /** Sets the heartbeat interval for all later responses. */
     public synchronized void setHeartbeatInterval(Duration time) {
         interval = time;
     }
@@ -257,12 +257,12 @@ public final class ModelCoordinator implements CoordinatorClient {
         }
     }
 
-    /** How a transaction ends in its partitions: committed, or not. */
+    /** Sets the callback that commits or aborts a transaction in its partitions. */
     public synchronized void endTransactionsWith(BiConsumer<ProducerIdentity, Boolean> end) {
         endTransaction = end;
     }
 
-    /** Transactions that write to any other partition are refused. */
+    /** Sets which partitions exist. Transactions that write to any other partition are refused. */
     public synchronized void existing(Predicate<PartitionId> partition) {
         exists = partition;
     }
@@ -349,7 +349,7 @@ public final class ModelCoordinator implements CoordinatorClient {
         return member;
     }
 
-    /** As if the member had sent no heartbeat for too long. */
+    /** Removes the member as if its session had timed out. */
     public synchronized void expire(UUID member) {
         members.remove(member);
         rebalance();
@@ -360,7 +360,7 @@ public final class ModelCoordinator implements CoordinatorClient {
         rebalance();
     }
 
-    /** Whether requests get no response. */
+    /** Sets whether requests go unanswered. */
     public synchronized void silent(boolean now) {
         silent = now;
     }
@@ -388,7 +388,7 @@ public final class ModelCoordinator implements CoordinatorClient {
         return Optional.ofNullable(offsets.get(partition));
     }
 
-    /** All that was ever committed for the partition, in order. */
+    /** All offsets that were ever committed for the partition, in order. */
     public synchronized List<Long> commits(PartitionId partition) {
         return List.copyOf(commits.getOrDefault(partition, List.of()));
     }

@@ -32,7 +32,7 @@ public final class Nonsense {
         return changed.build();
     }
 
-    /** The bytes with one of them changed, some cut off or some added; or others. */
+    /** A mutation of the bytes: one byte changed, some cut off or added, or entirely different bytes. */
     public synchronized byte[] of(byte[] bytes) {
         return changedBytes(ByteString.copyFrom(bytes)).toByteArray();
     }

@@ -25,7 +25,10 @@ public final class UnreliableCoordinator implements CoordinatorClient {
     private final ModelCoordinator model;
     private final IntSupplier faults;
 
-    /** @param faults called before each request: {@link #LOST_REQUEST}, {@link #LOST_RESPONSE}, else neither */
+    /**
+     * @param faults called before each request; returns {@link #LOST_REQUEST}, {@link #LOST_RESPONSE}, or any other
+     *     value for no fault
+     */
     public UnreliableCoordinator(ModelCoordinator model, IntSupplier faults) {
         this.model = model;
         this.faults = faults;

@@ -135,7 +135,7 @@ final class GroupSessionSimulation {
                     // The refusal is lost too.
                 }
             };
-            // A late join would create a member without a client, until it expires.
+            // A join is never delayed, because it would create a member without a client until that member expires.
             if (lateHeartbeats && heartbeat.get().epoch() != MemberHeartbeat.JOIN && random.nextBoolean()) {
                 delayed.add(arrival);
             } else {

@@ -183,7 +183,7 @@ class GroupSessionTest {
         GroupSession member = member(coordinator);
         member.leave().get(10, TimeUnit.SECONDS);
 
-        // Some of them while the loop ends.
+        // Some of these calls race with the end of the session's loop.
         for (int i = 0; i < 1000; i++) {
             member.confirm().get(10, TimeUnit.SECONDS);
         }

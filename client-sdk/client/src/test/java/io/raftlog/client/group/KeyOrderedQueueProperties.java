@@ -17,7 +17,9 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Records of some keys are delivered, done, fail and are tried again, while partitions leave and come back. */
+/**
+ * Records with several keys are delivered, finished, failed and retried, while partitions are revoked and reassigned.
+ */
 class KeyOrderedQueueProperties {
     private static final int CONCURRENCY = 3;
 

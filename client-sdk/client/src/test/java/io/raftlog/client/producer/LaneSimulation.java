@@ -31,9 +31,9 @@ import java.util.Set;
 final class LaneSimulation {
     /** Optional faults. */
     enum Fault {
-        /** Batches that the broker sometimes refuses as too large, as if its limit kept changing. */
+        /** The broker sometimes refuses a batch as too large, as if its limit kept changing. */
         TOO_LARGE,
-        /** Deadlines that pass. */
+        /** Batches reach their delivery deadline. */
         EXPIRY,
         /** The broker expires an idle producer. */
         PRODUCER_EXPIRY
@@ -41,7 +41,7 @@ final class LaneSimulation {
 
     private static final long[] DEADLINES_AFTER = {4, 15, 60};
 
-    /** Requests in the order of sending; responses come in any order. */
+    /** A connection that delivers requests in the order of sending, and responses in any order. */
     private static final class Connection {
         final Deque<Request> requests = new ArrayDeque<>();
         final List<Response> responses = new ArrayList<>();
@@ -218,7 +218,7 @@ final class LaneSimulation {
         return connection;
     }
 
-    /** From here on nothing fails any more. */
+    /** Runs without faults until all batches are settled. */
     private void heal() {
         for (int round = 0; round < 10 * added.size() + 100 && !lane.isEmpty(); round++) {
             giveIdentity();

@@ -14,13 +14,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The simplest partition that checks sequences: a list of what was appended, and each producer's last five batches. */
+/**
+ * A minimal partition that checks sequences. It keeps the appended batches, and each producer's last five for
+ * deduplication.
+ */
 final class ModelBroker {
     private static final int REMEMBERED = 5;
 
     /** A batch in flight, with the identity and sequence that it was sent with. */
     record Request(ProducerBatch batch, int attempt, ProducerIdentity identity, int sequence, ByteBuffer bytes) {
-        /** Whether the bytes, which are the producer's own, are still those that were sent. */
+        /** Whether the bytes, which share the producer's array, are unchanged since they were sent. */
         boolean isIntact() {
             try {
                 RecordBatch sent = RecordBatch.of(bytes);

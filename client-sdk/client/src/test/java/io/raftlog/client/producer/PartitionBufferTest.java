@@ -24,7 +24,7 @@ class PartitionBufferTest {
     private final PartitionBuffer buffer =
             new PartitionBuffer(CompressionCodec.NONE, BATCH_BYTES, ByteArrays.FROM_HEAP, 1_000);
 
-    /** The sender may find no closed batch, and close the open one only after another has filled up. */
+    /** Covers a race: the sender finds no closed batch, then a batch fills up before the sender closes the open one. */
     @Test
     void aBatchThatIsClosedEarlyComesAfterThoseThatWereFullBefore() {
         assertThat(buffer.takeClosed()).isNull();

@@ -163,7 +163,8 @@ class PartitionLaneTest {
     }
 
     /**
-     * A partition may have forgotten the producer by then, and would take its first batch for one of a new producer.
+     * Once a partition has expired the producer, it would append the resent batch again, as the first of a new
+     * producer.
      */
     @Test
     void aBatchInDoubtIsNotResentOnceItsProducerMayHaveExpired() {
@@ -243,7 +244,7 @@ class PartitionLaneTest {
         assertThat(failure(1).definite()).isFalse();
     }
 
-    /** Three batches of two records; the first is settled, the others are on the wire. */
+    /** Sets up three batches of two records: the first is settled, the others are in flight. */
     private void pipeline() {
         lane.begin(FIRST);
         add(3);

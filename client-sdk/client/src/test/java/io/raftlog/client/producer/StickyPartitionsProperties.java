@@ -10,7 +10,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
 class StickyPartitionsProperties {
-    /** So no partition is ever ahead of another by more than one round of eight batches. */
+    /** This property ensures that no partition is ever more than eight batches ahead of another. */
     @Property
     void partitionsAreUsedRoundRobinForAtMostEightBatchesEach(
             @ForAll @IntRange(min = 2, max = 20) int partitions, @ForAll long seed) {

@@ -39,7 +39,7 @@ class ClientTimerTest {
                 ran.incrementAndGet();
                 ended.countDown();
             };
-            // Some are due at once, some wait when the timer closes, and some come when it is closed.
+            // Some tasks are due at once, some are pending when the timer closes, and some are added after it closed.
             timer.later(i % 2 == 0 ? Duration.ZERO : NEVER, end, end);
             if (i == tasks / 4) {
                 begun.countDown();

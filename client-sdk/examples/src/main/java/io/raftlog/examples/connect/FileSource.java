@@ -53,7 +53,7 @@ public final class FileSource extends SourceConnector {
         return Reader.class;
     }
 
-    /** One task, because the lines have an order. */
+    /** Uses one task, so that the lines stay in order. */
     @Override
     public List<Map<String, String>> taskConfigs(int maxTasks) {
         return List.of(settings);

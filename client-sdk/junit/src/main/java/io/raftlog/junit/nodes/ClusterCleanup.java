@@ -8,12 +8,13 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Destroys the cluster in a directory when this JVM ends, however it ends: a shell process reads from a pipe and
- * notices when this end is closed. Normally the cluster is gone by then, and there is nothing to do.
+ * Destroys the cluster in a directory when this JVM ends, even if it is killed. A shell process reads from a pipe, and
+ * notices when the JVM's end of the pipe is closed. Normally the cluster is already destroyed by then.
  */
 final class ClusterCleanup implements AutoCloseable {
     /**
-     * The first argument is the directory, the others are the command. A Ctrl-C reaches the shell as well as the tests.
+     * The shell script. Its first argument is the cluster's directory, and the others are the command that destroys it.
+     * It ignores signals, because a Ctrl-C reaches the shell as well as the tests.
      */
     private static final String SCRIPT = """
             trap '' HUP INT TERM
@@ -57,7 +58,7 @@ final class ClusterCleanup implements AutoCloseable {
         }
     }
 
-    /** Must be called after the cluster was destroyed. */
+    /** Lets the shell exit. Must be called only after the cluster was destroyed. */
     @Override
     public void close() {
         try {

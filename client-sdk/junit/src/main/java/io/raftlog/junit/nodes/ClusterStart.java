@@ -69,7 +69,7 @@ record ClusterStart(LocalCluster cluster, ProxiedNetwork network, ClusterCleanup
         }
     }
 
-    /** Empty on systems other than Linux. */
+    /** The available memory of this machine; empty on systems other than Linux. */
     private static OptionalLong availableBytes() {
         if (!Files.isReadable(MEMORY)) {
             return OptionalLong.empty();

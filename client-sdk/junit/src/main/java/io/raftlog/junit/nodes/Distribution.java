@@ -90,7 +90,7 @@ final class Distribution {
             if (!Files.exists(folder)) {
                 throw e;
             }
-            // Another JVM was faster.
+            // Another JVM has unpacked the same distribution first.
             FileTree.delete(work);
         }
     }

@@ -13,8 +13,8 @@ public final class NodeClasses {
     private NodeClasses() {}
 
     /**
-     * Starts a cluster with the classes of the artifact {@code raftlog-node}, or, if it is not there, with those of
-     * this one.
+     * Starts a cluster with the classes of the artifact {@code raftlog-node}. If that artifact is missing, the classes
+     * on the current class path are used.
      */
     public static TestNodes start(int nodes) {
         Optional<Path> jar = Distribution.unpacked();
@@ -25,7 +25,7 @@ public final class NodeClasses {
         Thread thread = Thread.currentThread();
         ClassLoader before = thread.getContextClassLoader();
         try {
-            // The loader is never closed, because threads that its classes have started may still load others.
+            // The loader is never closed, because threads started by its classes may still load more classes.
             ClassLoader own = new Loader(new URL[] {
                 jar.toUri().toURL(),
                 NodeClasses.class.getProtectionDomain().getCodeSource().getLocation()
@@ -45,7 +45,9 @@ public final class NodeClasses {
         }
     }
 
-    /** Shares only the interface between both sides with the class path of the tests. */
+    /**
+     * An isolated class loader. It shares only {@link TestNodes} and its exception with the class path of the tests.
+     */
     private static final class Loader extends URLClassLoader {
         private static final Set<String> SHARED = Set.of(TestNodes.class.getName(), TestNodes.Failure.class.getName());
 

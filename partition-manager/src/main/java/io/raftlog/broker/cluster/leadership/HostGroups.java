@@ -23,7 +23,7 @@ import java.util.function.IntPredicate;
  *
  * <p>Thread-safe.
  *
- * @param ownAddress where other nodes reach this one's Raft port
+ * @param ownAddress where other nodes reach this node's Raft port
  * @param isRunningPeer whether a node id belongs to another node that may lead
  */
 public record HostGroups(RaftHost host, NodeAddress ownAddress, IntPredicate isRunningPeer) implements RaftGroups {

@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The replicas of a Raft host, as the failure detector needs them. The metadata group comes before the partitions.
+ * Presents the replicas of a Raft host to the failure detector. The election of the metadata group has priority over
+ * those of partitions.
  *
  * <p>Thread-safe.
  */

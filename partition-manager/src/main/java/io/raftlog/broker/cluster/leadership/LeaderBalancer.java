@@ -28,11 +28,17 @@ public final class LeaderBalancer {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderBalancer.class);
     /** The group accepts no writes during a transfer, so the timeout is short. */
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(1);
-    /** A node that is about to stop has just handed its leadership over, and must not get it back. */
+    /**
+     * The preferred leader must be eligible for this many passes in a row. A node that is about to stop has just handed
+     * its leadership over, and must not get it back.
+     */
     private static final int STABLE_PASSES = 3;
 
     private static final int FAILURE_BACKOFF_PASSES = 10;
-    /** A node that returns leadership within so many passes is probably about to stop: it gets none for a while. */
+    /**
+     * A node that hands leadership back within this many passes is probably about to stop, so the next transfer of that
+     * partition is delayed.
+     */
     private static final int RETURN_WINDOW_PASSES = 30;
 
     private static final int RETURN_BACKOFF_PASSES = 60;
@@ -110,7 +116,7 @@ public final class LeaderBalancer {
     /** Whether this node leads a partition whose preferred leader could take over. */
     private boolean mayTakeOver(PartitionId id, int preferred) {
         if (preferred == nodeId || !mayLead.test(preferred)) {
-            // Reading a group's status costs a hundred times as much.
+            // These checks come first, because reading a group's status costs a hundred times as much.
             return false;
         }
         RaftGroupStatus status = groups.status(id.asUuid()).orElse(null);
@@ -122,9 +128,8 @@ public final class LeaderBalancer {
         boolean behind = status.followers().stream()
                 .anyMatch(follower -> follower.nodeId() == preferred && follower.entriesBehind() > 0);
         if (idle && behind) {
-            // A leader learns a follower's position only from responses to entries, not from heartbeats (Ratis).
-            // Without
-            // an entry, a follower that came back to an idle group would look as if it lagged for ever.
+            // A Ratis leader learns a follower's position only from responses to entries, not to heartbeats. Without a
+            // new entry, a follower that came back to an idle group would seem to lag forever.
             appendNoOp.accept(id);
             return false;
         }

@@ -16,7 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers everything that this node leads to caught-up followers: before it stops, or because it refuses new records.
+ * Transfers the leadership of all groups that this node leads to caught-up followers, when the node is about to stop or
+ * refuses new records.
  *
  * <p>Confined to one thread.
  */
@@ -32,7 +33,10 @@ public final class LeadershipHandover {
     private final RaftGroups groups;
     private final Duration contactTimeout;
     private final IntPredicate mayLead;
-    /** Transfers are not tried twice: the successor failed, or it is stopping as well and returned the leadership. */
+    /**
+     * The transfers tried so far. None is repeated: either the successor failed, or it is stopping as well and handed
+     * the leadership back.
+     */
     private final Set<Transfer> tried = new HashSet<>();
 
     /**
@@ -45,7 +49,7 @@ public final class LeadershipHandover {
         this.mayLead = mayLead;
     }
 
-    /** Calls {@link #handOver} for a node that stops, and logs what it still leads. */
+    /** Calls {@link #handOver} for a node that is stopping, and logs how many groups the node still leads. */
     public void handOverBeforeStop(Duration timeout) throws InterruptedException {
         int handedOver = handOver(timeout);
         long remaining = groups.open().stream()

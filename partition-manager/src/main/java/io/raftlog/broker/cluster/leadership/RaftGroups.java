@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe.
  */
 public interface RaftGroups {
-    /** @param history what is known of this node's replica: one that held entries is not opened empty */
+    /** @param history whether this node's replica has held entries before; if so, it must not be opened empty */
     void add(UUID groupId, List<RaftMember> members, ReplicaHistory history) throws IOException;
 
     void join(UUID groupId, List<RaftMember> voters) throws IOException;

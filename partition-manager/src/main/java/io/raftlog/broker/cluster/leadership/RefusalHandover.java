@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands leadership over to other nodes while this node refuses new records, because its disk is nearly full or it is not ready. It keeps trying, because a transfer may fail, and an election may bring leadership
- * back.
+ * Hands leadership over to other nodes while this node refuses new records, because its disk is nearly full or it is
+ * not ready. It keeps trying, because a transfer may fail, and an election may bring leadership back.
  *
  * <p>Confined to one thread.
  */
@@ -16,7 +16,10 @@ public final class RefusalHandover {
     private static final Logger LOG = LoggerFactory.getLogger(RefusalHandover.class);
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
     private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(5);
-    /** When all nodes start, the first one that is ready must not get the leadership of everything. */
+    /**
+     * An unready node keeps its leadership for this many passes. Otherwise, when all nodes start together, the first
+     * node to be ready would become the leader of every group.
+     */
     private static final int STARTUP_GRACE_PASSES = 5;
 
     private final BooleanSupplier diskLow;

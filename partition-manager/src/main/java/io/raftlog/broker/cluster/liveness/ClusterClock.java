@@ -10,16 +10,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The time of day as most nodes of the cluster see it. Deleting records by age must not depend on one clock, which may
- * jump. This is the median of this node's clock and the clocks in the other nodes' last heartbeats; with an even count, the lower median. So it lies between correct clocks as long as a majority of them is correct, and no node
- * deletes early.
+ * The wall-clock time as most nodes of the cluster see it. Deleting records by age must not depend on one clock, which
+ * may jump. The cluster time is the median of this node's clock and the clocks in the other nodes' last heartbeats (the
+ * lower median for an even count). So it lies between correct clocks as long as a majority of the clocks is correct,
+ * and no node deletes records early.
  *
  * <p>Thread-safe.
  */
 public final class ClusterClock implements InstantSource {
     private final InstantSource own;
     private final LongSupplier nanoTime;
-    /** By node: its time of day at this node's monotonic time zero. */
+    /** For each other node, the offset of its wall clock from this node's monotonic clock, in milliseconds. */
     private final Map<Integer, Long> others = new HashMap<>();
 
     public ClusterClock(InstantSource own, LongSupplier nanoTime) {
@@ -54,7 +55,8 @@ public final class ClusterClock implements InstantSource {
     }
 
     /**
-     * The upper median. It bounds timestamps in the future, so that no node refuses what another node's clock allows.
+     * Returns the upper median of the clocks. The limit for future timestamps is based on it, so that no node refuses a
+     * timestamp that another node's clock allows.
      */
     public long laterMillis() {
         long[] clocks = clocks();

@@ -12,7 +12,7 @@ import java.util.UUID;
  * @param leaderId 0 if unknown
  * @param voters nodes with a vote, whether or not this node is one
  * @param last the last entry of its Raft log
- * @param urgent whether other groups depend on it: its election comes first
+ * @param urgent whether other groups depend on this group, so that its election has priority
  */
 public record ElectableReplica(UUID group, int leaderId, Set<Integer> voters, EntryPosition last, boolean urgent) {
     public ElectableReplica {

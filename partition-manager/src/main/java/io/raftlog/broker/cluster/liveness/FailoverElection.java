@@ -48,11 +48,14 @@ final class FailoverElection {
         private ElectableReplica replica;
         private long logUnchangedSinceMs;
         private long nextPreVoteAtMs;
-        /** When another node first said that it is the better candidate; null if none does. */
+        /** When another node first claimed to be the better candidate; null if no node does. */
         private @Nullable Long deferredSinceMs;
 
         private long grantValidUntilMs;
-        /** Whether the pre-vote went to a better candidate, and not to one that only overrode this node. */
+        /**
+         * True if this node granted its pre-vote to a better candidate; false if it granted it to a worse one, for
+         * example because the request had the override flag.
+         */
         private boolean grantedToBetterCandidate;
 
         private long candidateUntilMs;
@@ -81,7 +84,7 @@ final class FailoverElection {
             return isIdle(nowMs) && nextPreVoteAtMs <= nowMs;
         }
 
-        /** Breaks the tie when two candidates have granted each other a pre-vote. */
+        /** If two candidates have granted each other a pre-vote, only the better one may start the election. */
         boolean mayStartElection(long nowMs) {
             return (grantValidUntilMs <= nowMs || !grantedToBetterCandidate) && backoffUntilMs <= nowMs;
         }
@@ -122,7 +125,7 @@ final class FailoverElection {
         return settings.electionTimeoutMs() + ElectionTimeoutMargin.extraMs(leaderless.size());
     }
 
-    /** Whether every group waits for a response or an election. */
+    /** Whether every group is waiting for a pre-vote response or for an election. */
     boolean isWaiting(long nowMs) {
         return leaderless.values().stream().noneMatch(state -> state.mayRequestPreVotes(nowMs));
     }
@@ -242,7 +245,7 @@ final class FailoverElection {
         return byTerm != 0 ? byTerm : Long.compare(one.index(), other.index());
     }
 
-    /** The same on every node. */
+    /** The hash is the same on every node, so that all nodes agree on the better candidate. */
     private static int hash(UUID group, int node) {
         long mixed = (group.getMostSignificantBits()
                         ^ Long.rotateLeft(group.getLeastSignificantBits(), 17)

@@ -16,21 +16,24 @@ import java.util.stream.Collectors;
 /**
  * Decides which nodes are suspected, where to request pre-votes, and where to start an election.
  *
- * <p>A node is only replaced as leader if a majority of a group's voters receives no heartbeats from it either. So a broken
- * connection between two nodes changes nothing as long as others reach both.
+ * <p>A leader is replaced only if a majority of the group's voters receives no heartbeats from it. So a broken
+ * connection between two nodes changes nothing as long as the other nodes reach both.
  *
  * <p>Pure: all input, the time included, comes as parameters. Confined to one thread.
  */
 final class FailureDetector {
-    /** After a node was suspected its groups are checked at every tick for so long, then less often. */
+    /** For this long after a node becomes suspected, its groups are checked at every tick; later, less often. */
     private static final long URGENT_PERIOD_MS = 5_000;
 
-    /** Checking all replicas takes CPU time that the elections need. */
+    /**
+     * The interval while all groups wait for pre-votes or elections. Checking all replicas at every tick would take CPU
+     * time that the elections need.
+     */
     private static final long WAITING_CHECK_INTERVAL_MS = 100;
 
     private static final long SLOW_CHECK_INTERVAL_MS = 500;
 
-    /** The first request is short, so that a silent voter delays the failover little. */
+    /** The first pre-vote request has a short timeout, so that a silent voter hardly delays the failover. */
     private static final long MIN_PRE_VOTE_TIMEOUT_MS = 150;
 
     private static final long MAX_PRE_VOTE_TIMEOUT_MS = 2_400;
@@ -47,7 +50,7 @@ final class FailureDetector {
         private final PeerHeartbeats heartbeats;
         private FailoverElection election;
         private boolean suspected;
-        /** The node is alive again, but as another process: what it led before still needs new leaders. */
+        /** Whether the node has restarted. It is alive, but the groups that it led before still need new leaders. */
         private boolean restarted;
 
         private long suspectedSinceMs;
@@ -190,7 +193,7 @@ final class FailureDetector {
         return new PreVoteResponse(false, peer.election.answerPreVote(request, nowMs));
     }
 
-    /** In the order of node ids. */
+    /** Returns the state of each monitored node, in the order of node ids. */
     List<PeerHealth> peerHealth(long nowMs) {
         return peers.entrySet().stream()
                 .map(entry -> view(entry.getKey(), entry.getValue(), nowMs))

@@ -26,15 +26,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Monitors the other nodes and starts failover elections for what a dead node led. The much longer Raft election
- * timeout remains as a fallback, so a fault here costs only time.
+ * Monitors the other nodes, and starts failover elections for the groups that a dead node led. The much longer Raft
+ * election timeout remains as a fallback, so a fault in this class only delays a failover.
  *
  * <p>Thread-safe.
  */
 public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(Liveness.class);
     private static final Duration PROBE_TIMEOUT = Duration.ofMillis(100);
-    /** Starting an election waits for the disk: the vote is written first. */
+    /** Elections start on several threads, because each start blocks until the vote is on disk. */
     private static final int ELECTION_THREADS = 4;
 
     /** The replicas on this node; thread-safe. */
@@ -89,7 +89,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         thread.scheduleWithFixedDelay(guarded(this::tick), tickNanos, tickNanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Sets the nodes to monitor; this one may be among them. */
+    /** Sets the nodes to monitor. The map may include this node, which is ignored. */
     public void watch(Map<Integer, NodeAddress> nodes) {
         Map<Integer, NodeAddress> others = new TreeMap<>(nodes);
         others.remove(self);
@@ -101,7 +101,8 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     }
 
     /**
-     * Probes a node, which detects a crash sooner than missing heartbeats do. Completes with false if the connection is broken, and with true after a response or a timeout, because a timeout proves nothing.
+     * Probes a node, which detects a crash sooner than missing heartbeats do. Completes with false if the connection is
+     * broken, and with true after a response or a timeout, because a timeout proves nothing.
      */
     public CompletableFuture<Boolean> answers(int node) {
         CompletableFuture<Boolean> probe = new CompletableFuture<>();
@@ -135,7 +136,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         return !suspects(node) && (last == null || !last.takesNoRecords());
     }
 
-    /** What the other nodes lead, from their heartbeats. */
+    /** The partitions that the other nodes lead, according to their heartbeats. */
     public ReportedLeaders leaders() {
         return leaders;
     }
@@ -184,7 +185,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         });
     }
 
-    /** Starts no election after this. */
+    /** Stops monitoring. No election is started after this call. */
     @Override
     public void close() {
         thread.shutdownNow();

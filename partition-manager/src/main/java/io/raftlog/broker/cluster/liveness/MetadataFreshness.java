@@ -25,12 +25,12 @@ public final class MetadataFreshness {
     }
 
     /**
-     * This node's copy is behind.
+     * How far this node's copy of the metadata is behind another node's copy.
      *
-     * @param ownVersion of this node's copy
-     * @param otherVersion of another node's copy
-     * @param node that other node
-     * @param age how long ago it had that version
+     * @param ownVersion the version of this node's copy
+     * @param otherVersion the version of the other node's copy
+     * @param node the id of the other node
+     * @param age how long ago the other node reported {@code otherVersion}
      */
     public record Lag(long ownVersion, long otherVersion, int node, Duration age) {}
 

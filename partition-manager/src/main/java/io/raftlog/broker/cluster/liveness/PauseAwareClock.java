@@ -3,9 +3,9 @@ package io.raftlog.broker.cluster.liveness;
 import java.time.Duration;
 
 /**
- * A monotonic clock in milliseconds that leaves out pauses of this process. Between two ticks it advances by no more
- * than a bound: during a garbage collection, a suspension or CPU starvation this node could not have received
- * heartbeats, so the others were not silent.
+ * A monotonic clock in milliseconds that leaves out pauses of this process: between two ticks it advances by a bounded
+ * step. During a garbage collection, a suspension or CPU starvation this node cannot receive heartbeats, so that time
+ * must not count as silence of the other nodes.
  *
  * <p>Confined to one thread.
  */
@@ -26,7 +26,7 @@ final class PauseAwareClock {
         return nowMs();
     }
 
-    /** As of the last tick. */
+    /** The time of this clock at the last tick. */
     long nowMs() {
         return elapsedNanos / 1_000_000;
     }

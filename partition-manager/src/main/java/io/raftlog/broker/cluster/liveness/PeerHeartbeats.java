@@ -39,8 +39,8 @@ final class PeerHeartbeats {
     }
 
     /**
-     * A heartbeat arrived. Returns whether it is from another process than before: the groups that the earlier one led
-     * have no leader.
+     * Records a heartbeat. Returns whether the node has restarted since its previous heartbeat, in which case the
+     * groups that it led have no leader.
      */
     boolean onHeartbeat(long from, long nowMs) {
         boolean restarted = incarnation != 0 && incarnation != from;

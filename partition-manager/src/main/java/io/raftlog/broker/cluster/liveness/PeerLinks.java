@@ -15,10 +15,10 @@ public interface PeerLinks extends AutoCloseable {
     /**
      * A heartbeat: a node's report of its own state.
      *
-     * @param incarnation differs between two starts of the node
+     * @param incarnation identifies one run of the node; it changes with each restart
      * @param takesNoRecords whether it refuses new records: its disk is nearly full, or it is not ready
      * @param timeMs its time of day; 0 if unknown
-     * @param metadataVersion of its copy of the metadata
+     * @param metadataVersion the version of its copy of the metadata
      * @param leads the partitions that it leads
      * @param kafkaAddress where Kafka clients reach it; empty if it does not serve them
      * @param newestLevel the highest cluster level that it supports
@@ -39,7 +39,7 @@ public interface PeerLinks extends AutoCloseable {
         /** The stream ended or could not be opened; it is being opened again. */
         void broken(int node, String reason);
 
-        /** The connection was refused: no process listens there. It is retried. */
+        /** The connection was refused: no process listens at the node's address. The connection is retried. */
         void refused(int node, String reason);
     }
 

@@ -14,7 +14,8 @@ import java.util.UUID;
 public record PreVoteRequest(int candidate, int suspectId, List<Candidacy> candidacies) {
     /**
      * @param last the last entry of the candidate's Raft log
-     * @param override grant it although there is a better candidate: that one has not started an election in time
+     * @param override asks for the pre-vote although there is a better candidate, because the better candidate has not
+     *     started an election in time
      */
     public record Candidacy(UUID group, EntryPosition last, boolean override) {}
 

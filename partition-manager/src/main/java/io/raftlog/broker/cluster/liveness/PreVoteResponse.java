@@ -7,17 +7,17 @@ import java.util.List;
  *
  * <p>Immutable.
  *
- * @param hearsSuspect whether the node still receives heartbeats of the suspected one; then it grants nothing
+ * @param hearsSuspect whether the responder still receives heartbeats from the suspect; if so, it grants no pre-votes
  * @param preVotes one for each candidacy, in the same order
  */
 public record PreVoteResponse(boolean hearsSuspect, List<PreVote> preVotes) {
     /** The result for one group. */
     public enum PreVote {
-        /** Cannot decide yet. The candidate should retry. */
+        /** The responder cannot decide yet. The candidate should retry. */
         NOT_YET,
-        /** Would vote for the candidate, and starts no election itself for a while. */
+        /** The responder would vote for the candidate, and starts no election itself for a while. */
         GRANTED,
-        /** Is the better candidate, and will start an election. */
+        /** The responder is the better candidate, and will start an election. */
         BETTER_CANDIDATE,
         /** The group has another leader. */
         HAS_LEADER,

@@ -16,7 +16,7 @@ public final class ReportedLeaders {
      * The partitions that a node leads, as one heartbeat reports them.
      *
      * @param all whether the list is complete; otherwise it has only the changes
-     * @param epochs by partition; 0 if the node no longer leads it
+     * @param epochs the leader epoch of each partition; 0 if the node no longer leads the partition
      */
     public record Report(boolean all, Map<PartitionId, Integer> epochs) {
         public Report {

@@ -1,5 +1,5 @@
 /**
- * Failure detection and failover: which nodes are suspected, and who becomes leader of what they led.
+ * Failure detection and failover: which nodes are suspected, and who takes over the groups that they led.
  *
  * <pre>
  *  heartbeats ─► PeerHeartbeats (one per node) ─► FailureDetector ─► FailoverElection (one per suspected node)

@@ -31,7 +31,10 @@ public record HostedMetadataGroup(
         implements MetadataGroup {
     private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(1);
 
-    /** Derived from the cluster's id, so that nodes of different clusters never join the same group. */
+    /**
+     * Derives the metadata group's id from the cluster id, so that nodes of different clusters never join the same
+     * group.
+     */
     public static UUID groupIdOf(String clusterId) {
         return UUID.nameUUIDFromBytes(("raftlog metadata of " + clusterId).getBytes(StandardCharsets.UTF_8));
     }

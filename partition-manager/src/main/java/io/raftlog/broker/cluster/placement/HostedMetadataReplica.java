@@ -34,7 +34,7 @@ public record HostedMetadataReplica(RaftHost host, DataDirectory directory, UUID
 
     @Override
     public void discard() throws IOException {
-        // The mark comes first, so that after a crash this node does not restart as a founder.
+        // Write the "joined" marker first, so that after a crash this node does not restart as a founder.
         directory.markJoined();
         host.removeGroup(groupId);
         directory.discardMetadata();
@@ -43,13 +43,13 @@ public record HostedMetadataReplica(RaftHost host, DataDirectory directory, UUID
     @Override
     public void found() throws IOException {
         host.addGroup(groupId, config.foundingNodes());
-        // The mark comes last, so that after a crash the next start counts as the first again.
+        // Write the "founded" marker last, so that after a crash the next start counts as a first start again.
         directory.markFounded();
     }
 
     @Override
     public void join() throws IOException {
-        // The mark comes first, so that this node does not restart as a founder while its log is empty.
+        // Write the "joined" marker first, so that this node does not restart as a founder with an empty log.
         directory.markJoined();
         host.joinGroup(groupId, config.foundingNodes(), config.addresses().raftAdvertised());
     }

@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Which nodes can be added to a Raft group: those that had the group open at two checks in a row. Ratis 3.3.0 cannot
- * open a group while its leader already sends to it; the node would have to be restarted.
+ * Decides whether a node can be added to a Raft group: it must have had the group open at two checks in a row. Ratis
+ * 3.3.0 cannot open a group while the group's leader is already sending to it; the node would have to be restarted.
  *
  * <p>Confined to one thread.
  */

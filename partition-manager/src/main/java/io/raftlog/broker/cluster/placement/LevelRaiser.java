@@ -7,7 +7,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Decides when the cluster level is raised automatically: once every node has supported the next one for a day. Until then any node can be downgraded.
+ * Decides when the cluster level is raised automatically: once every node has supported the next level for a day. Until
+ * then any node can be downgraded.
  *
  * <p>Confined to one thread.
  */
@@ -24,7 +25,7 @@ public final class LevelRaiser {
     /**
      * The command to propose now, if any.
      *
-     * @param leads whether this node leads the metadata group; the day starts again with each leader
+     * @param leads whether this node leads the metadata group; the one-day delay restarts with each new leader
      */
     public Optional<Command> poll(MetadataImage image, boolean leads, long nowNanos) {
         Optional<Command> next = leads ? levels.next(image) : Optional.empty();

@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports to the metadata group what this node has done to its replicas. A report is repeated until this node's copy of the
- * metadata shows its effect, so no caller waits for the reply.
+ * Reports to the metadata group what this node has done to its replicas. A report is repeated until this node's copy of
+ * the metadata shows its effect, so no caller waits for the reply.
  *
  * <p>Thread-safe.
  */

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's replica of the metadata group before it is open: whether the node may found the group with the others, or
- * must be added to it. An empty directory is ambiguous: it may be a first start, or a replacement for a lost disk.
+ * Opens this node's replica of the metadata group, and decides whether the node may found the group with the others or
+ * must be added to it. An empty directory is ambiguous: this may be a first start, or the disk may have been replaced.
  * After a lost disk the node must not vote, because it has lost entries that it acknowledged.
  *
  * <p>Confined to one thread.
@@ -39,7 +39,7 @@ public final class MetadataReplica {
         /** Whether this node has a replica that can be opened. */
         boolean exists();
 
-        /** Whether the replica was open on this node before. If nothing of it is left, its votes are lost. */
+        /** Whether the replica was open on this node before. If it was and its files are gone, its votes are lost. */
         boolean wasOpened();
 
         /** Deletes the replica's files, even if they are quarantined. */
@@ -106,12 +106,15 @@ public final class MetadataReplica {
         return founder && !joined ? prepareFirstStart() : State.OUTSIDE;
     }
 
-    /** Whether this node knows no other node with the metadata. */
+    /** Whether this node is the only founder, and so knows no other node that has the metadata. */
     boolean isOnlyFounder() {
         return otherFounders.isEmpty();
     }
 
-    /** The cluster has recorded that this replica is lost. It removes the old replica before it adds a new one. */
+    /**
+     * Deletes the lost replica. Call this once the cluster has recorded the loss: the cluster then removes the old
+     * replica from the group before it adds a new one.
+     */
     void discard() throws IOException {
         LOG.warn("this node's replica of the metadata is lost: it is rebuilt from the other nodes");
         group.discard();
@@ -148,7 +151,7 @@ public final class MetadataReplica {
         return State.OPEN;
     }
 
-    /** The cluster allows this node to be added. */
+    /** Creates an empty replica. Call this once the cluster allows this node to be added to the group. */
     void join() throws IOException {
         group.join();
     }

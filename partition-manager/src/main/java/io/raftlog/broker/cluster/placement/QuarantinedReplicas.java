@@ -37,7 +37,7 @@ public final class QuarantinedReplicas {
         this.metadata = metadata;
     }
 
-    /** The reasons, by partition. */
+    /** The reason for each quarantine, by partition. */
     public Map<PartitionId, String> reasons() {
         var reasons = new HashMap<PartitionId, String>();
         groups.quarantined().forEach((group, reason) -> {
@@ -48,7 +48,7 @@ public final class QuarantinedReplicas {
         return reasons;
     }
 
-    /** One for each replica that is quarantined or being rebuilt. */
+    /** Returns a notice for each replica that is quarantined or being rebuilt. */
     public List<StatusNotice> notices() {
         MetadataImage image = metadata.get();
         Map<PartitionId, String> reasons = reasons();

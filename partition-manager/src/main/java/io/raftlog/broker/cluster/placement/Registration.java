@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Registers this node with the metadata group, and waits until this node's copy of the metadata shows the registration.
- * From then on the copy is at least as new as the start of the node.
+ * From then on the copy includes every change that was committed before the node started.
  *
  * <p>Confined to one thread, except {@link #outcome()}.
  */
@@ -83,7 +83,7 @@ public final class Registration {
                         + " node's log says what is wrong; what is left is kept in raft/quarantined of data.dir");
     }
 
-    /** One attempt. Returns the delay before the next one. */
+    /** Tries once to register. Returns the delay before the next attempt. */
     public Duration attempt() throws InterruptedException {
         if (outcome.isDone()) {
             return DONE;
@@ -127,9 +127,10 @@ public final class Registration {
         return outcome.isDone() ? DONE : RETRY_BACKOFF;
     }
 
-    /** A new cluster begins with the highest level: it has nothing that an older version would have to read. */
+    /** Raises a new cluster to the highest level, because it has no data that an older version would have to read. */
     private void raiseNewCluster() throws InterruptedException, ExecutionException, TimeoutException {
-        // The barrier comes first, because the command would halt older nodes of an existing cluster.
+        // Check with a barrier that the cluster is new: raising the level would halt the older nodes of an existing
+        // cluster.
         boolean isNew = images.latest().version() == 0
                 && propose(Commands.barrier()) instanceof MetadataReply.Done done
                 && done.version() == 0;

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Executes the reassignments of the partitions that this node leads. Each pass compares the members of a group with the
- * target and makes the next change. It keeps no state that matters, so a new leader continues where the last one
+ * target and makes the next change. No progress is kept in memory, so a new leader continues where the previous leader
  * stopped.
  *
  * <p>Confined to one thread.
@@ -116,7 +116,10 @@ public final class ReplicaMover {
         }
     }
 
-    /** A leader that is removed from its own group would leave it leaderless until the election timeout. */
+    /**
+     * Transfers leadership away before this node is removed from the group. Removing the leader would leave the group
+     * leaderless until the election timeout.
+     */
     private void leaveLeadership(
             List<Integer> wanted,
             Reassignment step,
@@ -134,7 +137,7 @@ public final class ReplicaMover {
                             + successor.get().nodeId() + ": its own replica is being removed");
             groups.transferLeadership(group, successor.get().nodeId(), TRANSFER_TIMEOUT);
         } else if (members.voters().stream().noneMatch(wanted::contains)) {
-            // A group with one replica: for a short time both are voters.
+            // The only replica is being moved. For a short time, both the old and the new node are voters.
             List<Integer> both = new ArrayList<>(members.voters());
             both.add(step.incoming());
             change(group, both, members.voters(), step, image);
@@ -159,8 +162,8 @@ public final class ReplicaMover {
     }
 
     /**
-     * A new configuration needs a majority of its own voters to be committed (Raft §6). Without one the group would be
-     * stuck.
+     * Whether a majority of these voters is alive. A new configuration needs a majority of its own voters to be
+     * committed (Raft §6); otherwise the group would be stuck.
      */
     private boolean hasLiveQuorum(List<Integer> voters, Reassignment step, RaftGroupStatus status) {
         long alive = status.followers().stream()

@@ -54,7 +54,9 @@ public final class ReplicaReconciler {
     private final Map<UUID, String> failing = new HashMap<>();
 
     private final Set<UUID> unknownGroups = new HashSet<>();
-    /** The open groups at the start of the pass. They are cached, because listing them reads the state of every group. */
+    /**
+     * The open groups at the start of the pass. They are cached, because listing them reads the state of every group.
+     */
     private Set<UUID> alreadyOpen = Set.of();
 
     /** The replicas on this node that had no entry at the start of the pass, according to the metadata. */
@@ -84,8 +86,9 @@ public final class ReplicaReconciler {
     }
 
     /**
-     * One pass. Failures are retried in the next one. Groups are deleted last, and only in the next pass if the
-     * metadata has changed: a new topic must not wait until a large old one is deleted.
+     * Runs one pass. Failures are retried in the next pass. Groups are deleted last, and if the metadata changes
+     * meanwhile, the remaining deletions are left to the next pass: a new topic must not wait until a large old topic
+     * is deleted.
      *
      * @return whether the last complete pass left nothing to do
      */
@@ -116,8 +119,8 @@ public final class ReplicaReconciler {
         present.removeAll(assigned);
         for (UUID group : present) {
             boolean deleted = close(group, image);
-            // Yielding only after a deletion ensures progress while the metadata keeps changing, even if some replica
-            // cannot be deleted.
+            // End the pass early only after a successful deletion. This ensures progress while the metadata keeps
+            // changing, even if some replica cannot be deleted.
             if (deleted && latest.get().version() != image.version()) {
                 return settled;
             }
@@ -165,7 +168,7 @@ public final class ReplicaReconciler {
         return blank.contains(id) ? newReplicas.open(id) : ReplicaHistory.HELD_ENTRIES;
     }
 
-    /** A replica is being added on this node. If it must not be opened yet, it stays as it is. */
+    /** Handles a replica that is being added on this node. A replica that must not be opened yet is left as it is. */
     private void applyReassignment(Reassignment reassignment, String name, List<RaftMember> members) {
         UUID group = reassignment.partition().asUuid();
         switch (reassignment.phase()) {
@@ -192,7 +195,7 @@ public final class ReplicaReconciler {
             succeeded(group, name);
             LOG.info("opened replica of {} ({})", name, group);
         } catch (GroupQuarantinedException e) {
-            // The node can serve all its other replicas.
+            // A quarantine does not count as a failure, because the node can serve all its other replicas.
             failing.remove(group);
             return false;
         } catch (IOException | RuntimeException e) {
@@ -216,7 +219,7 @@ public final class ReplicaReconciler {
 
     /**
      * @param then runs once all files are deleted
-     * @return false if it failed
+     * @return false if the deletion failed
      */
     private boolean delete(UUID group, String what, Runnable then) {
         PartitionId id = PartitionId.fromUuid(group);
@@ -238,8 +241,8 @@ public final class ReplicaReconciler {
     }
 
     /**
-     * Until this is reported, an empty replica counts as a new one. So it is reported only once the entries are
-     * durable.
+     * Reports the new replicas that now hold entries. After this report, an empty replica counts as having lost data,
+     * so a replica is reported only once its entries are durable.
      */
     private void reportBegun() {
         List<PartitionId> begun = new ArrayList<>();
@@ -255,7 +258,9 @@ public final class ReplicaReconciler {
         }
     }
 
-    /** Reports every replica that should be deleted and is, including those deleted before a crash. */
+    /**
+     * Reports the replicas that have left this node and whose files are gone, including those deleted before a crash.
+     */
     private void reportDeleted(Set<UUID> kept, MetadataImage image) {
         image.membership().departed().forEach((partition, nodeIds) -> {
             UUID group = partition.asUuid();

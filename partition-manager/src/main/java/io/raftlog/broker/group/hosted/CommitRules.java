@@ -41,7 +41,7 @@ record CommitRules(GroupIndex index, Supplier<MetadataImage> image) {
         String memberId = commit.member().get().memberId().toString();
         if (!index.members(commit.groupId()).containsKey(memberId)
                 || index.owned(new MemberKey(commit.groupId(), memberId)).contains(offset.partition())) {
-            return Optional.empty(); // The library refuses callers that are not members.
+            return Optional.empty(); // The library itself refuses a non-member.
         }
         String owner = index.members(commit.groupId()).entrySet().stream()
                 .filter(other -> index.owned(new MemberKey(commit.groupId(), other.getKey()))

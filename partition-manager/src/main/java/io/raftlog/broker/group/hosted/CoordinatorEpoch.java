@@ -33,7 +33,7 @@ import org.apache.kafka.coordinator.group.metrics.GroupCoordinatorMetrics;
  * <p>Thread-safe, except {@link #close}, which one thread calls.
  */
 final class CoordinatorEpoch implements AutoCloseable {
-    /** There is one shard. The library needs a name for it. */
+    /** All groups are in one shard. Kafka's coordinator library identifies a shard by a topic partition. */
     private static final TopicPartition SHARD = new TopicPartition("consumer-groups", 0);
 
     private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(5);
@@ -140,7 +140,7 @@ final class CoordinatorEpoch implements AutoCloseable {
                 name, SHARD, (shard, committed) -> operation.apply(shard.operations(), committed));
     }
 
-    /** Completes once this node has confirmLeadership with a majority that it still leads. */
+    /** Completes once this node has confirmed with a majority that it still leads. */
     CompletableFuture<Void> confirmLeadership() {
         return log.confirmLeadership();
     }

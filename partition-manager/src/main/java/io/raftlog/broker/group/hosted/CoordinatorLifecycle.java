@@ -141,7 +141,10 @@ final class CoordinatorLifecycle implements MetadataLeadership {
                         false));
     }
 
-    /** This node leads the metadata group, so its replica has every acknowledged command. */
+    /**
+     * Whether the producer's transaction is in this phase and includes offsets. The local replica is recent enough:
+     * this node leads the metadata group, so it has every acknowledged command.
+     */
     private boolean hasOffsets(long producerId, short producerEpoch, Transaction.Phase phase) {
         return images.transactions()
                 .ofProducer(producerId)

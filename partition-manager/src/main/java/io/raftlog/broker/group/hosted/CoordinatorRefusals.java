@@ -25,7 +25,7 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.apache.kafka.common.errors.UnreleasedInstanceIdException;
 
-/** The coordinator's refusals, and those for the exceptions of the library. */
+/** Creates the coordinator's refusals, and translates the exceptions of Kafka's coordinator library into refusals. */
 final class CoordinatorRefusals {
     private CoordinatorRefusals() {}
 

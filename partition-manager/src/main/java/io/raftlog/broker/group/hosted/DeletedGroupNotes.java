@@ -14,9 +14,9 @@ import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataKey;
 
 /**
- * Deletes raftlog's notes of a group together with the group, whether the library's timer, a user or the loss of its
- * last offset deletes it. Notes that remained would show a group that cannot be deleted, and would be taken for those
- * of a later group with the same name.
+ * Deletes raftlog's {@linkplain GroupNote notes} of a group together with the group, whether the library's timer, a
+ * user or the loss of its last offset deletes it. Notes that remained would show a group that cannot be deleted, and
+ * would be mistaken for the notes of a later group with the same name.
  *
  * <p>Confined to the coordinator's thread.
  */
@@ -57,7 +57,7 @@ record DeletedGroupNotes(GroupIndex index) {
                 hasMetadata.put(group.groupId(), exists);
                 deleted.add(group.groupId());
             } else if (record.key() instanceof GroupMetadataKey group) {
-                // Also written when a group that only had offsets gets its first member.
+                // This key is also written when a group that only had offsets gets its first member.
                 deleted.add(group.group());
             } else if (record.key() instanceof OffsetCommitKey offset) {
                 offsets.computeIfAbsent(offset.group(), group -> new HashMap<>())

@@ -23,19 +23,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps groups and offsets within their limits. At a limit it evicts the groups that have been idle longest, but only those
- * that Kafka would have deleted already: without members, and unused for the retention of offsets.
- * See {@code docs/design/groups.md}.
+ * Keeps groups and offsets within their limits. At a limit it evicts the groups that have been idle longest, but only
+ * those that Kafka would have deleted already: groups without members that have been unused for the offset retention
+ * period. See {@code docs/design/groups.md}.
  *
- * <p>An operation is admitted as soon as enough groups can be evicted. The eviction is the next operation, so that its
- * size does not count against the batch of the admitted one.
+ * <p>An operation is admitted as soon as enough groups can be evicted. The eviction runs afterwards as a separate
+ * operation, so that its records do not count against the batch size limit of the admitted operation.
  *
  * <p>Confined to the coordinator's thread.
  */
 final class GroupCapacity {
     private static final Logger LOG = LoggerFactory.getLogger(GroupCapacity.class);
     private static final long WARNING_INTERVAL_MS = Duration.ofMinutes(1).toMillis();
-    /** An eviction frees this fraction of a limit more than is needed, since each search reads all groups. */
+    /** An eviction frees an extra hundredth of the limit, because each search for idle groups reads all groups. */
     private static final int HEADROOM_DIVISOR = 100;
 
     private final GroupCoordinatorShard library;
@@ -46,13 +46,16 @@ final class GroupCapacity {
     private final Time time;
     private final Supplier<Set<String>> inTransactions;
 
-    /** Never below the number of groups. Only the library knows that number, and it takes a pass over all to get it. */
+    /**
+     * An upper bound on the number of groups. Only the library knows the exact number, and getting it takes a pass over
+     * all groups.
+     */
     private int groupsUpperBound = Integer.MAX_VALUE;
 
     private long nextWarningMs = Long.MIN_VALUE;
 
     /**
-     * @param timer must delete the notes of deleted groups
+     * @param timer runs the evictions; it must also delete the notes of the evicted groups
      * @param inTransactions the groups that have offsets in open transactions
      */
     GroupCapacity(
@@ -151,7 +154,7 @@ final class GroupCapacity {
             return new CoordinatorResult<>(List.of());
         }
         var context = SdkRequestContext.of(ApiKeys.DELETE_GROUPS);
-        // Not atomic, because the records may exceed one entry.
+        // The write is not atomic, because the records may not fit into one Raft entry.
         return new CoordinatorResult<>(library.deleteGroups(context, evicted).records(), false);
     }
 
@@ -159,7 +162,10 @@ final class GroupCapacity {
         return count > limit ? count - limit + limit / HEADROOM_DIVISOR : 0;
     }
 
-    /** Least recently used first. An empty group without offsets is left to the library: it may be about to start. */
+    /**
+     * The groups that may be evicted, least recently used first. An empty group without offsets is left to the library,
+     * because its members may be about to join.
+     */
     private List<String> evictable(List<ListedGroup> all) {
         long cutoffMs = time.milliseconds() - settings.offsetsRetention().toMillis();
         Set<String> transactional = inTransactions.get();

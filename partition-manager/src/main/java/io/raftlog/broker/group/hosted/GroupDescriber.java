@@ -57,7 +57,7 @@ final class GroupDescriber {
     private final Supplier<MetadataImage> image;
     private final Time time;
 
-    /** Of the SDK's members. Not replicated, because no decision depends on them. */
+    /** The last heartbeat of each SDK member. These are not replicated, because no decision depends on them. */
     private final Map<MemberKey, LastHeartbeat> heartbeats = new HashMap<>();
 
     GroupDescriber(
@@ -239,7 +239,10 @@ final class GroupDescriber {
                         && !(group.members().isEmpty() && group.protocolType().isEmpty()));
     }
 
-    /** The group's leader wrote these bytes, and the coordinator has not validated them. */
+    /**
+     * Parses a classic member's assignment; empty if it is unreadable. The group's leader wrote these bytes, and the
+     * coordinator has not validated them.
+     */
     private List<AssignedTopic> classicAssignment(byte[] bytes) {
         try {
             return bytes.length == 0

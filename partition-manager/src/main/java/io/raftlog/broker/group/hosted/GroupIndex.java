@@ -49,13 +49,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the coordinator's thread.
  */
 final class GroupIndex {
-    /** @param memberId as text, as in the library's records */
+    /** @param memberId the member id as a string, as in the library's records */
     record MemberKey(String groupId, String memberId) {}
 
     /** Identifies an offset within a group. The library identifies topics by name. */
     private record OffsetKey(String topic, int partition) {}
 
-    /** @param instanceId empty: not a static member */
+    /** @param instanceId empty unless the member is static */
     record Member(String instanceId, String clientId) {}
 
     private final HeartbeatWaiters waiters;
@@ -74,8 +74,7 @@ final class GroupIndex {
     private final TimelineInteger offsetCount;
     private final TimelineHashMap<String, Long> lastUsedMs;
 
-    /**
-     * @param waiters woken when their next heartbeat would change their assignment */
+    /** @param waiters the members' long polls; a member is woken when its next heartbeat would change its assignment */
     GroupIndex(SnapshotRegistry registry, HeartbeatWaiters waiters) {
 
         this.waiters = waiters;
@@ -118,7 +117,7 @@ final class GroupIndex {
         return offsets.of(groupId).containsKey(new OffsetKey(topic, partition));
     }
 
-    /** Empty if no such offset is committed. */
+    /** The id of the topic for which an offset was committed; empty if there is no such offset. */
     Optional<UUID> topicIdOf(OffsetCommitKey offset) {
         return Optional.ofNullable(offsets.of(offset.group()).get(new OffsetKey(offset.topic(), offset.partition())));
     }
@@ -148,12 +147,12 @@ final class GroupIndex {
         return epochs.containsKey(groupId);
     }
 
-    /** 0 if the group does not exist. */
+    /** The group epoch; 0 if the group does not exist. */
     int epoch(String groupId) {
         return epochs.getOrDefault(groupId, 0);
     }
 
-    /** By member id. */
+    /** The members of a group, by member id. */
     Map<String, Member> members(String groupId) {
         return members.of(groupId);
     }
@@ -301,7 +300,10 @@ final class GroupIndex {
         }
     }
 
-    /** The library changes a classic group in key, and writes its record without replaying it. */
+    /**
+     * Indexes the records of classic groups. The library changes such a group in place, and writes its record without
+     * replaying it.
+     */
     void observe(CoordinatorResult<?, CoordinatorRecord> result) {
         if (!result.replayRecords()) {
             result.records().stream()
@@ -366,7 +368,7 @@ final class GroupIndex {
         }
     }
 
-    /** The library computes a new assignment on the next heartbeat of any member, so one is enough. */
+    /** The library computes a new assignment on the next heartbeat of any member, so waking one member is enough. */
     private void wakeOneMember(String groupId) {
         for (String memberId : members(groupId).keySet()) {
             if (waiters.wake(of(groupId, memberId))) {
@@ -419,7 +421,7 @@ final class GroupIndex {
         return after;
     }
 
-    /** The member owner metadata the record holds; null for any other record. */
+    /** The member whose metadata the record holds; null for any other record. */
     static @Nullable MemberKey memberOf(CoordinatorRecord record) {
         if (record.key() instanceof ConsumerGroupMemberMetadataKey member) {
             return of(member.groupId(), member.memberId());

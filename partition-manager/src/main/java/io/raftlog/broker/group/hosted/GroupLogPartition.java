@@ -142,9 +142,9 @@ final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<Coor
     }
 
     /**
-     * Refuses late batches. Offsets that arrive after the end of their transaction would stay pending forever, and a late
-     * marker would end the producer's next transaction. The check cannot race: this thread appends both, and this node has
-     * applied every acknowledged command.
+     * Refuses late batches. Offsets that arrive after the end of their transaction would stay pending forever, and a
+     * late marker would end the producer's next transaction. The check cannot race: this thread appends both offsets
+     * and markers, and this node has applied every acknowledged command.
      */
     private void requireMatchingPhase(MemoryRecords records) {
         for (MutableRecordBatch batch : records.batches()) {
@@ -182,7 +182,7 @@ final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<Coor
         return all;
     }
 
-    /** Copied: the library reuses its buffer. */
+    /** Copies the bytes, because the library reuses its buffer. */
     private static ByteBuffer copy(ByteBuffer bytes) {
         return ByteBuffer.allocate(bytes.remaining())
                 .put(bytes.duplicate())

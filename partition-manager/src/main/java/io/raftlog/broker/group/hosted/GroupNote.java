@@ -20,15 +20,17 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
- * A record that raftlog adds to those of the library: a rebalance, a reset, or the partition count of a topic.
- * It is written to the group log together with the library's records, so that
- * both change atomically. {@link GroupRecordSerde} encodes it, because the library's serializer accepts only its own
- * messages.
+ * A record that raftlog adds to those of Kafka's coordinator library: a rebalance, a reset, or the partition count of a
+ * topic. It is written to the group log together with the library's records, so that both change atomically.
+ * {@link GroupRecordSerde} encodes it, because the library's serializer accepts only its own messages.
  *
  * <p>Immutable.
  */
 final class GroupNote implements ApiMessage {
-    /** The first two bytes of the key, as with the library's records. Far from the types that the library uses. */
+    /**
+     * The first two bytes of the key, as with the library's records. The value is far from the record types that the
+     * library uses.
+     */
     static final short TYPE = 0x7201;
 
     private final byte[] bytes;
@@ -51,7 +53,7 @@ final class GroupNote implements ApiMessage {
         return record.key() instanceof GroupNote;
     }
 
-    /** Decodes a note from the group log. Throws if the bytes are not one. */
+    /** Decodes a note from the group log. Throws if the bytes are not a valid note. */
     static CoordinatorRecord read(byte[] key, byte[] value) {
         CoordinatorRecord record =
                 CoordinatorRecord.record(new GroupNote(key), new ApiMessageAndVersion(new GroupNote(value), (short) 0));
@@ -63,7 +65,7 @@ final class GroupNote implements ApiMessage {
                 ByteStrings.uuid(noteKey.getTopicId());
                 parse(TopicNote.parser(), value);
             }
-            // Written by a later version; kept unchanged.
+            // A later version of raftlog wrote this note, so it is kept unchanged.
             case KIND_NOT_SET -> {}
         }
         return record;
@@ -73,7 +75,7 @@ final class GroupNote implements ApiMessage {
         return parse(NoteKey.parser(), ((GroupNote) record.key()).bytes);
     }
 
-    /** Empty: a tombstone. */
+    /** The encoded value of a note; empty for a tombstone. */
     static Optional<byte[]> valueOf(CoordinatorRecord record) {
         return Optional.ofNullable(record.value()).map(value -> ((GroupNote) value.message()).bytes);
     }

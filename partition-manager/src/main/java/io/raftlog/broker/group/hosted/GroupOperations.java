@@ -58,7 +58,10 @@ import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
  * <p>Confined to the coordinator's thread.
  */
 final class GroupOperations {
-    /** A member that waits for partitions heartbeats this much faster, because no member reads them meanwhile. */
+    /**
+     * A member that waits for partitions sends heartbeats this many times as often, because no member reads those
+     * partitions meanwhile.
+     */
     private static final int WAITING_HEARTBEAT_SPEEDUP = 5;
 
     private final GroupCoordinatorShard library;
@@ -107,7 +110,7 @@ final class GroupOperations {
     /**
      * Applies the request of a Kafka client, within the limits, and adds raftlog's notes.
      *
-     * @param createsGroup whether the request creates the group if existing is none
+     * @param createsGroup whether the request creates the group if it does not exist
      */
     <T> CoordinatorResult<T, CoordinatorRecord> applyKafkaRequest(
             String groupId,
@@ -184,7 +187,10 @@ final class GroupOperations {
         return topics.note(groupId, history.note(CoordinatorResults.withResponse(result, response.build()), trigger));
     }
 
-    /** A member without progress keeps its partitions as long as existing is no other member to read them. */
+    /**
+     * Whether to remove a member because it makes no progress. A group's only member is never removed, because no other
+     * member could read its partitions.
+     */
     private boolean exceedsProgressTimeout(GroupHeartbeatRequest request, MemberKey member) {
         return request.getProgressTimeoutMs() > 0
                 && request.getIdleMs() >= request.getProgressTimeoutMs()
@@ -277,8 +283,8 @@ final class GroupOperations {
     }
 
     /**
-     * @param topicIds by name. The library stores no topic id here, so the offset would also apply to a later topic of that
-     *     name
+     * @param topicIds the topic ids by name. The library stores no topic id with a transactional offset, and without
+     *     the id the offset would also apply to a later topic of that name
      */
     CoordinatorResult<TxnOffsetCommitResponseData, CoordinatorRecord> commitInTransaction(
             AuthorizableRequestContext context, TxnOffsetCommitRequestData request, Map<String, UUID> topicIds) {
@@ -335,8 +341,8 @@ final class GroupOperations {
     }
 
     /**
-     * Fetches offsets for a Kafka client. For a request of all topics, the library omits the topic ids and includes deleted
-     * topics until their offsets are removed. Both are corrected here.
+     * Fetches offsets for a Kafka client. For a request of all topics, the library omits the topic ids and includes
+     * deleted topics until their offsets are removed. Both are corrected here.
      */
     OffsetFetchResponseGroup fetchOffsets(OffsetFetchRequestGroup request, long committed) {
         OffsetFetchResponseGroup response = library.fetchOffsets(request, committed);

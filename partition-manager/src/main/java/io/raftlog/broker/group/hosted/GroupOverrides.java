@@ -13,13 +13,15 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
 
 /**
- * Applies the settings of individual groups, for the library and for the SDK's members. The library clamps each value to
- * this node's bounds.
+ * Applies the settings of individual groups, for the library and for the SDK's members. The library clamps each value
+ * to this node's bounds.
  *
  * <p>Thread-safe, except {@link #update}, which one thread calls at a time.
  */
 final class GroupOverrides {
-    /** The minimum number of an SDK member's heartbeats within a session timeout that its group overrides. */
+    /**
+     * If a group overrides the session timeout, its SDK members send at least this many heartbeats within that timeout.
+     */
     private static final int MIN_HEARTBEATS_PER_SESSION = 5;
 
     private final GroupSettings settings;
@@ -51,7 +53,7 @@ final class GroupOverrides {
 
     private static Properties properties(Map<String, String> configs) {
         var properties = new Properties();
-        // The library's check of a change accepts spaces around a number, but it cannot read them here.
+        // The library accepts spaces around a number when it validates a change, but not when it applies the value.
         configs.forEach((key, value) -> properties.put(key, value.trim()));
         return properties;
     }

@@ -6,7 +6,7 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorRecordSerde;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the library's records and raftlog's notes: two bytes of type, then the key; the value.
+ * Encodes the library's records and raftlog's notes. An encoded key starts with two bytes for the record type.
  *
  * <p>Thread-safe.
  */
@@ -29,9 +29,9 @@ final class GroupRecordSerde extends GroupCoordinatorRecordSerde {
     }
 
     /**
-     * Decodes a record of the group log. There are no tombstones in it.
+     * Decodes a record of the group log. The group log contains no tombstones.
      *
-     * @param offset in the group log, for the error message
+     * @param offset the record's offset in the group log, for the error message
      * @throws IllegalStateException if the bytes are not a valid record
      */
     CoordinatorRecord read(long offset, ByteBuffer key, ByteBuffer value) {

@@ -102,7 +102,10 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
         }
     }
 
-    /** If this fails, the timer runs it again. The next coordinator does the same check when it starts. */
+    /**
+     * Schedules the deletion of the records of deleted topics and groups. The timer retries a failed deletion, and the
+     * next coordinator does the same check when it starts.
+     */
     private void deleteOrphans() {
         timer.schedule(
                 "clear-orphans",
@@ -139,7 +142,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
         }
     }
 
-    /** As in the library, an open transaction does not restore a deleted offset. */
+    /** Drops a deleted offset from all open transactions. As in the library, their commit must not restore it. */
     private void removePending(CoordinatorRecord removed) {
         Map.copyOf(pending)
                 .forEach((producer, records) -> pending.put(
@@ -160,7 +163,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
         for (CoordinatorRecord record : records) {
             OffsetCommitKey key = (OffsetCommitKey) record.key();
             UUID topicId = TopicsImage.uuid(((OffsetCommitValue) record.value().message()).topicId());
-            // The offset of a deleted topic does not replace that of the next topic of its name.
+            // The offset of a deleted topic must not replace the offset of a newer topic with the same name.
             if (result == TransactionResult.COMMIT
                     && (!deleted.contains(topicId) || index.topicIdOf(key).isEmpty())) {
                 index.replay(record);

@@ -31,7 +31,8 @@ final class HeartbeatValidator {
     /** @param assignors the names of the coordinator's assignors */
     static void validate(ConsumerGroupHeartbeatRequestData request, short version, List<String> assignors) {
         int epoch = request.memberEpoch();
-        // In version 0 the coordinator chooses the id of a new member, and knows a static one by its instance id.
+        // In version 0 the coordinator chooses the id of a new member, and identifies a static member by its instance
+        // id.
         boolean needsMemberId = version >= CONSUMER_GENERATED_MEMBER_ID_REQUIRED_VERSION
                 || (epoch != JOIN_GROUP_MEMBER_EPOCH && epoch != LEAVE_GROUP_STATIC_MEMBER_EPOCH);
         if (needsMemberId) {
@@ -76,7 +77,7 @@ final class HeartbeatValidator {
         }
     }
 
-    /** Parts of KIP-1071 that the library does not implement. */
+    /** Refuses the parts of KIP-1071 that the library does not implement. */
     private static void requireSupported(StreamsGroupHeartbeatRequestData request, List<Subtopology> subtopologies) {
         require(request.instanceId() == null, "streams groups have no static members: remove group.instance.id");
         require(

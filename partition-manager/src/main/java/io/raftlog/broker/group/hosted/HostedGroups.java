@@ -231,7 +231,9 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         return write(groupId, "delete", operations -> operations.delete(groupId));
     }
 
-    /** The epoch in which this node coordinates groups and transactions. Throws {@link RequestException} if it does not. */
+    /**
+     * The epoch in which this node coordinates groups and transactions. Throws {@link RequestException} if it does not.
+     */
     public long epoch() {
         CoordinatorEpoch epoch = lifecycle.epoch();
         if (epoch == null) {
@@ -246,8 +248,8 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     }
 
     /**
-     * Completes once a majority has confirmed that this node is still the coordinator. Offsets are read only after that:
-     * a successor may have accepted commits without this node knowing.
+     * Completes once a majority has confirmed that this node is still the coordinator. Offsets are read only after
+     * that: a new coordinator may have accepted commits that this node does not know of.
      */
     CompletableFuture<Void> confirmLeadership() {
         return submit(epoch -> epoch.confirmLeadership().exceptionally(failure -> {

@@ -208,7 +208,10 @@ public final class KafkaGroups {
                 });
     }
 
-    /** The result names the internal topics that the group's topology lacks. The caller creates them. */
+    /**
+     * Handles the heartbeat of a streams group. The result names the topology's internal topics that do not exist yet.
+     * The caller creates them.
+     */
     public CompletableFuture<StreamsGroupHeartbeatResult> streamsHeartbeat(
             RequestContext context, StreamsGroupHeartbeatRequestData request) {
         return memberHeartbeat(
@@ -277,7 +280,8 @@ public final class KafkaGroups {
         if (topics.isEmpty()) {
             return CompletableFuture.completedFuture(response.build().data());
         }
-        // With a retention of its own (versions 2 to 4), the library would store an offset without the topic's id.
+        // If the request set a retention time (versions 2 to 4), the library would store an offset without the topic's
+        // id.
         OffsetCommitRequestData known =
                 request.duplicate().setTopics(topics).setRetentionTimeMs(OffsetCommitRequest.DEFAULT_RETENTION_TIME);
         return submit(
@@ -290,7 +294,10 @@ public final class KafkaGroups {
                 .thenApply(committed -> response.merge(committed).build().data());
     }
 
-    /** The offsets of a topic that was deleted while the commit waited may be cleared already. The client retries. */
+    /**
+     * Throws a retriable error if the topic was deleted while the commit was queued. The topic's offsets may have been
+     * cleared already, so a new offset would be left behind.
+     */
     private void requireNotDeleted(OffsetCommitRequestTopic topic) {
         if (topic("", topic.topicId()).isEmpty()) {
             throw Errors.COORDINATOR_NOT_AVAILABLE.exception();
@@ -300,7 +307,8 @@ public final class KafkaGroups {
     /**
      * Commits offsets in a producer's transaction: they take effect when it commits.
      *
-     * @param verification checks that the transaction includes the offsets; not called if the request has no valid offset
+     * @param verification checks that the transaction includes the offsets; not called if the request has no valid
+     *     offset
      */
     public CompletableFuture<TxnOffsetCommitResponseData> commitInTransaction(
             RequestContext context,
@@ -346,8 +354,8 @@ public final class KafkaGroups {
     }
 
     /**
-     * A transaction may end before the verification, or between it and the write. INVALID_TXN_STATE is fatal for a producer,
-     * so in both cases it gets TRANSACTION_ABORTABLE if its version supports that.
+     * A transaction may end before the verification, or between it and the write. INVALID_TXN_STATE is fatal for a
+     * producer, so in both cases the producer gets TRANSACTION_ABORTABLE if its version supports that.
      */
     private static TxnOffsetCommitResponseData refused(
             RequestContext context, TxnOffsetCommitRequestData request, Errors error) {
@@ -355,7 +363,7 @@ public final class KafkaGroups {
         return TxnOffsetCommitRequest.getErrorResponse(request, abortable ? Errors.TRANSACTION_ABORTABLE : error);
     }
 
-    /** @param stable whether an offset that an open transaction may replace is refused instead (KIP-447) */
+    /** @param stable whether an offset that an open transaction may replace gets UNSTABLE_OFFSET_COMMIT (KIP-447) */
     public CompletableFuture<OffsetFetchResponseGroup> offsets(
             RequestContext context, OffsetFetchRequestGroup request, boolean stable) {
         OffsetFetchRequestGroup known = request.duplicate();
@@ -488,7 +496,7 @@ public final class KafkaGroups {
     }
 
     public CompletableFuture<DeleteGroupsResponseData> delete(RequestContext context, List<String> groupIds) {
-        // The tombstones of a group cannot be replayed twice.
+        // Remove duplicate ids, because the tombstones of a group cannot be replayed twice.
         List<String> distinct = groupIds.stream().distinct().toList();
         return submit("delete", operations -> operations.library().deleteGroups(context, distinct))
                 .exceptionally(failure -> DeleteGroupsRequest.getErrorResultCollection(distinct, error(failure)))
@@ -504,7 +512,7 @@ public final class KafkaGroups {
     /**
      * Filters out partitions that the topic does not have, which the library would accept.
      *
-     * @param unknown gets the indexes of the others, if there are any or the topic is unknown
+     * @param unknown gets the indexes of the unknown partitions, if there are any or the topic is unknown
      */
     private static <P> List<P> existing(
             Optional<RegisteredTopic> topic,
@@ -553,7 +561,7 @@ public final class KafkaGroups {
         return groups.submit(epoch -> epoch.write(name, operation));
     }
 
-    /** Reads the latest state, and completes once that state is on a majority. */
+    /** Reads the latest state, and completes once that state is replicated to a majority. */
     private <T> CompletableFuture<T> read(String name, Function<GroupOperations, T> query) {
         return submit(name, operations -> new CoordinatorResult<>(new ArrayList<>(), query.apply(operations)));
     }

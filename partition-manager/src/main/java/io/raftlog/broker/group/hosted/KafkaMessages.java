@@ -98,7 +98,7 @@ final class KafkaMessages {
                 .setTopics(new ArrayList<>(topics.values()));
     }
 
-    /** As above, in a producer's transaction. */
+    /** Creates the request that commits offsets in a producer's transaction. */
     static TxnOffsetCommitRequestData commit(
             String groupId, Optional<MemberEpoch> member, List<Offset> offsets, TransactionalProducer producer) {
         Map<String, TxnOffsetCommitRequestTopic> topics = new LinkedHashMap<>();
@@ -149,7 +149,7 @@ final class KafkaMessages {
                 }));
     }
 
-    /** @param topicIds by name; must have the offset's topic */
+    /** @param topicIds the topic ids by name; must contain the offset's topic */
     static void setTopicId(CoordinatorRecord offset, Map<String, UUID> topicIds) {
         UUID id = Objects.requireNonNull(topicIds.get(((OffsetCommitKey) offset.key()).topic()));
         ((OffsetCommitValue) offset.value().message()).setTopicId(TopicsImage.uuid(id));

@@ -27,7 +27,7 @@ record OrphanedGroupRecords(GroupIndex index, Supplier<MetadataImage> image) {
     private static final Logger LOG = LoggerFactory.getLogger(OrphanedGroupRecords.class);
 
     /**
-     * Writes tombstones for all of them.
+     * Writes tombstones for all records of deleted topics and groups.
      *
      * @param pending the keys of offsets in open transactions. They are skipped, because a tombstone would also
      *     delete the pending offset, which may belong to a later topic of the same name
@@ -51,11 +51,12 @@ record OrphanedGroupRecords(GroupIndex index, Supplier<MetadataImage> image) {
                     "deleting {} offsets and notes of deleted topics and groups from the log of consumer groups",
                     records.size());
         }
-        // Not atomic, because the records may exceed one entry. The next run finds those that were not written.
+        // The write is not atomic, because the tombstones may not fit into one Raft entry. The next run finds the
+        // records that remain.
         return new CoordinatorResult<>(records, false);
     }
 
-    /** Notes of a later version may not be about groups. */
+    /** Whether this version knows the note's kind. A note of a later version may not belong to a group. */
     private static boolean isKnown(NoteKey note) {
         return note.getKindCase() != NoteKey.KindCase.KIND_NOT_SET;
     }

@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records of the group log that belong to open transactions: offsets that were committed in them. Such a record has a key
- * of its own until its transaction ends, because the log keeps only the latest record of each key:
+ * Records of the group log that belong to open transactions: offsets that were committed in them. Such a record has a
+ * key of its own until its transaction ends, because the log keeps only the latest record of each key:
  *
  * <pre>
  *   type 2 | producer id 8 | producer epoch 2 | key of the record
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the thread that appends to the log.
  */
 final class PendingRecords {
-    /** Neither a type of the library nor that of notes. */
+    /** The record type of pending records. It differs from the library's types and from {@link GroupNote#TYPE}. */
     private static final short TYPE = 0x7101;
 
     private static final int PREFIX_BYTES = Short.BYTES + Long.BYTES + Short.BYTES;
@@ -31,11 +31,11 @@ final class PendingRecords {
      * A record as its transaction wrote it.
      *
      * @param value null once a later record outside of its transaction has replaced it
-     * @param order higher for those that were written later
+     * @param order higher for records that were written later
      */
     private record Pending(ByteBuffer wrapped, @Nullable ByteBuffer value, long order) {}
 
-    /** By producer id, then by the key of the record. */
+    /** The pending records by producer id, then by the key of the record. */
     private final Map<Long, Map<ByteBuffer, Pending>> open = new HashMap<>();
 
     private long nextOrder;
@@ -66,14 +66,14 @@ final class PendingRecords {
                 .asReadOnlyBuffer();
     }
 
-    /** The record that is kept until the producer's transaction ends. */
+    /** Registers a transactional record. Returns the wrapped record that the log keeps until the transaction ends. */
     GroupRecord begin(long producerId, short producerEpoch, GroupRecord record) {
         GroupRecord wrapped = new GroupRecord(wrap(producerId, producerEpoch, record.key()), record.value());
         restore(wrapped);
         return wrapped;
     }
 
-    /** A record that {@link #begin} returned, read from the log. */
+    /** Registers a wrapped record, as {@link #begin} returns it and the log stores it. */
     void restore(GroupRecord wrapped) {
         open.computeIfAbsent(producerId(wrapped.key()), none -> new LinkedHashMap<>())
                 .put(keyOf(wrapped.key()), new Pending(wrapped.key(), wrapped.value(), nextOrder++));
@@ -82,8 +82,9 @@ final class PendingRecords {
     /**
      * Registers a non-transactional record. It supersedes the pending records of its key.
      *
-     * @return the extra records that the next coordinator needs to know this. A value needs none, because its offset shows
-     *     the order. A tombstone leaves no trace in the log, so the pending records are deleted too
+     * @return the extra records to append, so that the next coordinator also sees the pending records as superseded. A
+     *     record with a value needs none, because its offset shows that it came later. A tombstone leaves no trace in
+     *     the log, so the pending records must be deleted too
      */
     List<GroupRecord> replace(GroupRecord later) {
         List<GroupRecord> removed = new ArrayList<>();
@@ -98,7 +99,10 @@ final class PendingRecords {
         return removed;
     }
 
-    /** The records that end a producer's transaction: at least one, since the library waits for it. */
+    /**
+     * The records that end a producer's transaction. There is always at least one, because the library waits for the
+     * append to commit.
+     */
     List<GroupRecord> end(long producerId, short producerEpoch, boolean committed) {
         List<GroupRecord> ended = new ArrayList<>();
         Map<ByteBuffer, Pending> records = open.remove(producerId);
@@ -117,8 +121,9 @@ final class PendingRecords {
     }
 
     /**
-     * Moves a record to its key. As in Kafka, the record that was written last wins, in whichever order their transactions
-     * end. The next coordinator knows only the order in the log, so later records of the key are written again after it.
+     * Moves a committed record from its wrapped key to its real key. As in Kafka, the record that was written last
+     * wins, in whichever order their transactions end. The next coordinator knows only the order in the log, so later
+     * records of the key are written again after it.
      */
     private List<GroupRecord> commit(ByteBuffer key, Pending pending) {
         List<GroupRecord> later = open.values().stream()

@@ -42,7 +42,7 @@ final class RebalanceHistory {
     /** A note stores the name of its cause without this prefix. */
     private static final String CAUSE_PREFIX = "REBALANCE_CAUSE_";
 
-    /** By their stored names. */
+    /** The causes by their stored names. */
     private static final Map<String, RebalanceCause> CAUSES = Stream.of(RebalanceCause.values())
             .filter(cause -> cause != RebalanceCause.UNRECOGNIZED && cause.getNumber() > 0)
             .collect(Collectors.toUnmodifiableMap(RebalanceHistory::storedName, cause -> cause));
@@ -62,7 +62,7 @@ final class RebalanceHistory {
 
     /** The same result, with a note if it starts a rebalance or completes an assignment. */
     <T> CoordinatorResult<T, CoordinatorRecord> note(CoordinatorResult<T, CoordinatorRecord> result, Trigger trigger) {
-        // The result of each request and each timer passes here.
+        // Update the index here, because the result of every request and every timer passes through this method.
         index.observe(result);
         Map<NoteKey, RebalanceNote> notes = new LinkedHashMap<>();
         Map<String, Integer> moved = new LinkedHashMap<>();
@@ -152,7 +152,7 @@ final class RebalanceHistory {
                 .orElseGet(() -> new CoordinatorResult<>(List.of()));
     }
 
-    /** The newest first. */
+    /** The rebalances of a group, newest first. */
     List<Rebalance> history(String groupId) {
         return index.notes(groupId).entrySet().stream()
                 .filter(note -> note.getKey().getKindCase() == NoteKey.KindCase.REBALANCE_SLOT)

@@ -13,7 +13,10 @@ import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
  */
 record SdkRequestContext(ApiKeys request, String clientId, InetAddress clientAddress)
         implements AuthorizableRequestContext {
-    /** For requests whose client the library does not store, which are all but heartbeats. */
+    /**
+     * A context with a placeholder client, for any request but a heartbeat. The library stores the client only from
+     * heartbeats.
+     */
     static SdkRequestContext of(ApiKeys request) {
         return new SdkRequestContext(request, "raftlog", InetAddress.getLoopbackAddress());
     }

@@ -11,12 +11,12 @@ import org.apache.kafka.timeline.TimelineHashSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the SDK's members their own session timeout. The library has one for a whole group, and is configured with that
- * of Kafka's members, which is several times longer.
- * See {@code docs/design/groups.md}.
+ * Gives the SDK's members their own session timeout. The library has one session timeout for a whole group, and is
+ * configured with the timeout for Kafka's clients, which is several times longer. See {@code docs/design/groups.md}.
  *
- * <p>The record of an SDK member has a tagged field (KIP-482), so that the next coordinator knows the member before its
- * first heartbeat. That heartbeat never comes if the member died together with the former coordinator.
+ * <p>The record of an SDK member has a tagged field (KIP-482), so that the next coordinator recognizes it as an SDK
+ * member before its first heartbeat. That heartbeat never comes if the member died together with the former
+ * coordinator.
  *
  * <p>Confined to the coordinator's thread.
  */
@@ -63,7 +63,7 @@ final class SdkSessions {
         }
     }
 
-    /** Empty for a Kafka client. */
+    /** The session timeout of an SDK member; empty for a Kafka client. */
     OptionalLong timeoutMs(MemberKey member) {
         return member.equals(current) || members.contains(member)
                 ? OptionalLong.of(overrides.sdkSessionTimeoutMs(member.groupId()))

@@ -58,7 +58,7 @@ record TopicNotes(GroupIndex index, Supplier<MetadataImage> image) {
         return CoordinatorResults.withRecords(result, notes);
     }
 
-    /** By topic id. */
+    /** The partition count that each topic had when the group began to read it, by topic id. */
     Map<UUID, Integer> partitionCounts(String groupId) {
         Map<UUID, Integer> partitionCounts = new HashMap<>();
         index.notes(groupId).forEach((key, value) -> {

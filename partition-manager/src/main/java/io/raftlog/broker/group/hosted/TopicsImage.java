@@ -102,7 +102,7 @@ record TopicsImage(MetadataImage image) implements CoordinatorMetadataImage {
             return topic.partitions().size();
         }
 
-        /** Mutable: the library sorts the list. */
+        /** Returns a mutable list, because the library sorts it. */
         @Override
         public List<String> partitionRacks(int partition) {
             return new ArrayList<>();

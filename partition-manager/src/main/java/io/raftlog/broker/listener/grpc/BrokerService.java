@@ -79,7 +79,7 @@ final class BrokerService {
                         .orElse(Api.OK)));
     }
 
-    /** @param maxBytesPerStream the unacknowledged bytes of one produce stream above which it is not read */
+    /** @param maxBytesPerStream a produce stream is not read while it has more unacknowledged bytes than this */
     static void bind(GrpcEndpoints endpoints, Handlers handlers, int maxBytesPerStream) {
         var service = new BrokerService(endpoints.api(), handlers);
         endpoints.bind(
@@ -97,7 +97,7 @@ final class BrokerService {
                         service.fetch(caller, request, (ServerCallStreamObserver<FetchResponse>) out)));
         endpoints.unary(
                 BrokerGrpc.getAppendCopiesMethod(),
-                // Copies bypass the topic's limits.
+                // Copies bypass the topic's limits, so they also need the ALTER permission.
                 request -> List.of(
                         WRITE.topic(topicId(request.getPartition())), ALTER.topic(topicId(request.getPartition()))),
                 (caller, request) -> handlers.produce()

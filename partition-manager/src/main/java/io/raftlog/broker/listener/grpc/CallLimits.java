@@ -48,7 +48,7 @@ final class CallLimits extends ServerStreamTracer.Factory implements AutoCloseab
     /** A connection with at least one call. */
     private static final class Connection {
         private final AtomicLong buffered = new AtomicLong();
-        /** Changed only inside the map's atomic operations. */
+        /** The number of open calls. Changed only inside the atomic operations of {@code connections}. */
         private int calls;
     }
 
@@ -165,7 +165,10 @@ final class CallLimits extends ServerStreamTracer.Factory implements AutoCloseab
             }
         }
 
-        /** gRPC resets the stream of a call at its deadline, even if data is still waiting to be sent. */
+        /**
+         * Cancels the call as if its deadline had passed. gRPC then resets the stream, even if data is still waiting to
+         * be sent.
+         */
         private synchronized void cancel(String reason) {
             if (context != null) {
                 context.cancel(new TimeoutException(reason));

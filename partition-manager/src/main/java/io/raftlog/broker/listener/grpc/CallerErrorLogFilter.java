@@ -10,7 +10,9 @@ import java.util.stream.Stream;
  * error, so any client could fill the disk. The caller gets the error in any case.
  */
 final class CallerErrorLogFilter {
-    /** A strong reference: the JDK forgets the level of a logger that was garbage-collected. */
+    /**
+     * Keeps the loggers strongly referenced, because the JDK forgets the level of a logger that was garbage-collected.
+     */
     private static final List<Logger> LOGGERS = Stream.of(
                     "io.grpc.netty.NettyServerTransport.connections",
                     "io.grpc.netty.NettyServerStream",

@@ -6,7 +6,7 @@ import io.raftlog.broker.api.Handlers;
 /**
  * The gRPC services for clients.
  *
- * @param maxBytesPerStream the unacknowledged bytes of one produce stream above which it is not read
+ * @param maxBytesPerStream a produce stream is not read while it has more unacknowledged bytes than this
  */
 public record ClientServices(Api api, Handlers handlers, int maxBytesPerStream) {
     GrpcEndpoints bind() {

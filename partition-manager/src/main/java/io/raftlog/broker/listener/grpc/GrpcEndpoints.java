@@ -45,7 +45,10 @@ final class GrpcEndpoints {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcEndpoints.class);
     private static final String ERROR_FIELD = "error";
 
-    /** For each message type, its own error field and then its lists whose entries have one. */
+    /**
+     * For each message type, the fields to search for an error: its own error field, then the repeated fields whose
+     * entries have an error field.
+     */
     private static final Map<Descriptor, List<FieldDescriptor>> ERROR_FIELDS = new ConcurrentHashMap<>();
 
     /** An endpoint of the gRPC protocol. */

@@ -40,7 +40,10 @@ public final class GrpcListener implements AutoCloseable {
     private static final int MAX_CONNECTIONS = 2_000;
     private static final int MAX_CONNECTIONS_PER_IP = 1_000;
     private static final int MAX_CALLS_PER_CONNECTION = 1024;
-    /** Cancelled calls within the window. A consumer cancels a fetch when it seeks. */
+    /**
+     * The most calls that a connection may cancel within {@link #RESET_WINDOW_SECONDS}. A consumer cancels a fetch when
+     * it seeks.
+     */
     private static final int MAX_RESETS = 1_000;
 
     private static final int RESET_WINDOW_SECONDS = 10;
@@ -134,7 +137,7 @@ public final class GrpcListener implements AutoCloseable {
         };
     }
 
-    /** The address it listens on, with the bound port if port 0 was requested. */
+    /** The address that this server listens on, with the bound port if port 0 was requested. */
     public NodeAddress address() {
         return new NodeAddress(listen.host(), server.getPort());
     }

@@ -73,14 +73,14 @@ final class MessageGuard {
 
     private record Handler<Q, A>(ServerCallHandler<Q, A> guarded, Api api) implements ServerCallHandler<Object, A> {
         @Override
-        @SuppressWarnings("unchecked") // Requests are only ever taken from a call, and are of the type that was read.
+        @SuppressWarnings("unchecked") // The call only yields requests, and each was parsed as a Q.
         public ServerCall.Listener<Object> startCall(ServerCall<Object, A> call, Metadata headers) {
             ServerCall.Listener<Q> listener = guarded.startCall((ServerCall<Q, A>) (ServerCall<?, A>) call, headers);
             return new Listener<>(call, listener, api);
         }
     }
 
-    /** gRPC calls it from one thread at a time. */
+    /** Closes the call when a message is unreadable. gRPC calls this listener from one thread at a time. */
     private static final class Listener<Q> extends ForwardingServerCallListener<Object> {
         private final ServerCall<Object, ?> call;
         private final ServerCall.Listener<Q> guarded;
@@ -94,7 +94,7 @@ final class MessageGuard {
         }
 
         @Override
-        @SuppressWarnings("unchecked") // It was read as the type of the method's requests.
+        @SuppressWarnings("unchecked") // Every forwarded message was parsed as a Q.
         protected ServerCall.Listener<Object> delegate() {
             return (ServerCall.Listener<Object>) guarded;
         }

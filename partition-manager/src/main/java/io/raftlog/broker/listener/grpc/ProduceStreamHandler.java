@@ -50,7 +50,7 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
         this.maxBytes = maxBytes;
     }
 
-    /** To be called before gRPC's call to the service returns. */
+    /** Starts reading the stream. Call this before the service method returns to gRPC. */
     ProduceStreamHandler open() {
         out.disableAutoRequest();
         out.setOnCancelHandler(this::close);

@@ -38,7 +38,7 @@ public final class HttpListener implements AutoCloseable {
         limit("sun.net.httpserver.maxIdleConnections", 50);
         limit("sun.net.httpserver.maxReqHeaders", 100);
         limit("sun.net.httpserver.maxReqHeaderSize", 16 * 1024);
-        // Seconds.
+        // The next two limits are in seconds.
         limit("sun.net.httpserver.maxReqTime", 5);
         limit("sun.net.httpserver.maxRspTime", 30);
     }
@@ -73,7 +73,7 @@ public final class HttpListener implements AutoCloseable {
         pages.put(path, page);
     }
 
-    /** The address it listens on, with the bound port if port 0 was requested. */
+    /** The address that this server listens on, with the bound port if port 0 was requested. */
     public NodeAddress address() {
         return new NodeAddress(listen.host(), server.getAddress().getPort());
     }

@@ -36,7 +36,7 @@ final class AbsentFeatures {
     private AbsentFeatures() {}
 
     static void serveIn(KafkaApis apis) {
-        // MirrorMaker copies the access rules of topics by default, and takes this error for "there are none".
+        // MirrorMaker copies the ACLs of topics by default, and treats this error as an empty list of ACLs.
         apis.refuse(
                 Errors.SECURITY_DISABLED,
                 "this version of raftlog has no access rules",

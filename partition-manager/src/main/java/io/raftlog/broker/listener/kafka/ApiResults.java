@@ -17,7 +17,8 @@ final class ApiResults {
     /**
      * Runs the action for one entry.
      *
-     * @param failed creates the result if the action throws, or fails with, a {@link RequestException} or Kafka's {@link ApiException}
+     * @param failed creates the result if the action throws, or fails with, a {@link RequestException} or Kafka's
+     *     {@link ApiException}
      */
     static <T> CompletableFuture<T> attempt(Supplier<CompletableFuture<T>> action, Function<ApiError, T> failed) {
         return CompletableFuture.completedFuture(action)

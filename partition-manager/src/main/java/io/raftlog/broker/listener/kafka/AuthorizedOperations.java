@@ -14,8 +14,8 @@ import static org.apache.kafka.common.acl.AclOperation.WRITE;
 import org.apache.kafka.common.acl.AclOperation;
 
 /**
- * The operations that a client may perform on a resource (KIP-430). There are no ACLs yet, so these are all of the
- * type's.
+ * The operations that a client may perform on a resource (KIP-430). There are no ACLs yet, so a client may perform
+ * every operation of the resource type.
  */
 enum AuthorizedOperations {
     CLUSTER(CREATE, ALTER, DESCRIBE, CLUSTER_ACTION, DESCRIBE_CONFIGS, ALTER_CONFIGS, IDEMPOTENT_WRITE),

@@ -77,7 +77,10 @@ final class AutoTopicCreation {
                 .thenCompose(exists -> exists ? awaitLeaders(name) : CompletableFuture.completedFuture(null));
     }
 
-    /** Another node may have created the topic first. Other failures are only logged: the client sees an unknown topic. */
+    /**
+     * Whether the creation failed only because the topic exists, as when another node created it first. Other failures
+     * are only logged, and the client sees an unknown topic.
+     */
     private static boolean exists(String name, RequestException failure) {
         if (failure.code() != ErrorCode.TOPIC_EXISTS) {
             LOG.info("cannot create topic {} for a client: {}", name, KafkaErrors.message(failure.refusal()));

@@ -7,7 +7,8 @@ import java.io.IOException;
 import java.nio.channels.WritableByteChannel;
 
 /**
- * Record batches that are transferred from a file to a socket without a copy. Their reply keeps the file open.
+ * Record batches that are transferred from a file to a socket without a copy. The fetch reply that they belong to keeps
+ * the file open.
  *
  * <p>Confined to the connection's event loop.
  */

@@ -121,7 +121,10 @@ final class BrokerSettings implements ConfigResources {
         settings.put(name, new Setting(name, value, source, true, type, documentation, synonyms));
     }
 
-    /** Deletions succeed: Kafka's tools delete the throttles of all brokers after each reassignment. */
+    /**
+     * Refuses every change except a deletion, which succeeds without effect. Kafka's tools delete the throttles of all
+     * brokers after each reassignment.
+     */
     @Override
     public CompletableFuture<?> alter(String name, ConfigChange change, boolean validateOnly) {
         if (!name.isEmpty()) {

@@ -20,7 +20,7 @@ final class ClientErrorLog {
 
     /**
      * @param fault what the client did wrong
-     * @param detail may differ between connections
+     * @param detail added to the message, but ignored when deciding whether the fault was logged before
      */
     void report(InetSocketAddress client, String fault, String detail) {
         if (reported.size() < MAX_ENTRIES && reported.add(client.getHostString() + " " + fault)) {

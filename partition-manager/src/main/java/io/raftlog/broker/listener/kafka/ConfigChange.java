@@ -14,8 +14,8 @@ import org.apache.kafka.common.errors.InvalidRequestException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's change to the settings of one resource. The constructor throws {@link InvalidRequestException} if a key comes
- * twice or lacks its value.
+ * A client's change to the settings of one resource. The constructor throws {@link InvalidRequestException} if a key
+ * comes twice or lacks its value.
  *
  * <p>Immutable.
  *

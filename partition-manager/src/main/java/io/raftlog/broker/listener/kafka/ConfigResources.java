@@ -9,8 +9,8 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The resources of one type that have settings, such as topics. A method refuses with an {@link ApiException}, which it
- * throws or fails its result with. The client gets the exception's code and message.
+ * The resources of one type that have settings, such as topics. To refuse a request, a method throws an
+ * {@link ApiException} or fails its future with one. The client gets the exception's code and message.
  *
  * <p>Thread-safe.
  */
@@ -19,7 +19,7 @@ interface ConfigResources {
      * A setting as DescribeConfigs shows it.
      *
      * @param type null if the setting has none
-     * @param synonyms the values that the setting has in each place, the one that wins first (KIP-226)
+     * @param synonyms the setting's value in each config source, in order of precedence (KIP-226)
      */
     record Setting(
             String name,

@@ -32,7 +32,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ElectionRequests {
 
-    /** A wait outlives its connection, so it must be bounded. */
+    /**
+     * The longest wait for a transfer. It must be bounded, because a wait continues after its connection has closed.
+     */
     private static final Duration MAX_WAIT = Duration.ofMinutes(5);
 
     /** A partition whose result depends on a leadership transfer. */

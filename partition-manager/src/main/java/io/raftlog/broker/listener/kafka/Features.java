@@ -18,12 +18,12 @@ import org.apache.kafka.server.common.StreamsVersion;
 import org.apache.kafka.server.common.TransactionVersion;
 
 /**
- * The feature levels of Kafka (KIP-584) that raftlog's behaviour matches. Clients choose their protocols by them, and consoles
- * read the version of Kafka from {@code metadata.version}. They cannot be changed.
+ * The feature levels of Kafka (KIP-584) that raftlog's behaviour matches. Clients choose their protocols by them, and
+ * consoles read the version of Kafka from {@code metadata.version}. They cannot be changed.
  *
  * <p>Immutable.
  *
- * @param clusterLevel what this node's copy of the metadata says
+ * @param clusterLevel the cluster level in this node's copy of the metadata
  */
 record Features(int clusterLevel) {
     private static final Map<String, Short> SUPPORTED = Map.of(

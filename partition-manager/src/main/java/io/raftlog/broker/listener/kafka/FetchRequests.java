@@ -76,7 +76,10 @@ final class FetchRequests extends KafkaEndpoint {
         return fetch((FetchRequest) request.body(), Errors.NONE);
     }
 
-    /** Clients refresh their metadata only after an error for a partition, which can also name the new leader. */
+    /**
+     * Returns the error for each partition, because clients refresh their metadata only after a partition error. Such
+     * an error can also name the new leader.
+     */
     @Override
     CompletableFuture<Reply> notReady(KafkaRequest request, Refusal refusal) {
         return fetch((FetchRequest) request.body(), KafkaErrors.of(refusal.code()));
@@ -142,7 +145,7 @@ final class FetchRequests extends KafkaEndpoint {
         if (error != Errors.NONE || !FetchRequest.isValidBrokerId(FetchRequest.replicaId(request))) {
             return error;
         }
-        // Replicas do not fetch here. These are Kafka's errors for a follower that it does not know.
+        // raftlog's followers never send Fetch, so a replica fetch gets Kafka's error for an unknown follower.
         return epoch == KafkaBackend.NO_LEADER_EPOCH ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.UNKNOWN_LEADER_EPOCH;
     }
 
@@ -254,7 +257,8 @@ final class FetchRequests extends KafkaEndpoint {
                             isolation == Isolation.READ_UNCOMMITTED
                                     ? null
                                     : fetched.aborted().stream()
-                                            // One without records has only its marker here, and nothing to skip.
+                                            // A transaction with only a marker in this partition has no records to
+                                            // skip.
                                             .filter(aborted -> aborted.firstOffset() < aborted.lastOffset())
                                             .map(aborted -> new AbortedTransaction()
                                                     .setProducerId(aborted.producerId())
@@ -272,7 +276,7 @@ final class FetchRequests extends KafkaEndpoint {
         backend.leaders().find(id).ifPresent(leader -> {
             data.setCurrentLeader(
                     new LeaderIdAndEpoch().setLeaderId(leader.nodeId()).setLeaderEpoch(leader.epoch()));
-            // The epochs of several partitions are validated at the same time.
+            // The partitions share the response, and their epochs are validated concurrently.
             synchronized (response) {
                 backend.broker(leader.nodeId())
                         .filter(broker -> response.nodeEndpoints().find(broker.nodeId()) == null)

@@ -30,7 +30,7 @@ final class FetchSession implements FetchSessions.Lookup {
 
     private static final class Partition {
         FetchPartition requested;
-        /** Null if the next response must include the partition. */
+        /** The offsets last sent to the client; null if the next response must include the partition. */
         @Nullable
         Offsets lastSent;
 
@@ -41,7 +41,10 @@ final class FetchSession implements FetchSessions.Lookup {
 
     private final int id;
     private final boolean byTopicId;
-    /** In serving order. If a response is too small for all partitions, the first ones are served. */
+    /**
+     * The session's partitions, in the order in which they are served. If a response is too small for all partitions,
+     * the first ones are served.
+     */
     private final Map<Key, Partition> partitions = new LinkedHashMap<>();
 
     private boolean incremental;

@@ -29,7 +29,7 @@ final class FetchSessions {
     private final int maxPartitions;
     private final RandomGenerator random;
     private final LongSupplier nanoTime;
-    /** By id, least recently used first. */
+    /** The sessions by id, least recently used first. */
     private final Map<Integer, Entry> cache = new LinkedHashMap<>();
 
     private int partitions;
@@ -96,7 +96,7 @@ final class FetchSessions {
         partitions -= weight(session);
     }
 
-    /** A session without partitions takes memory, too. */
+    /** Counts the session's partitions, but at least 1, because an empty session takes memory too. */
     private static int weight(FetchSession session) {
         return Math.max(1, session.size());
     }

@@ -73,7 +73,7 @@ final class GroupConfigResources implements ConfigResources {
         return backend.metadata().freshImage().thenCompose(image -> alter(groupId, change, image, validateOnly));
     }
 
-    /** Names only the keys that the client changes, so that a concurrent change of others is kept. */
+    /** Proposes only the keys that the client changes, so that a concurrent change to other keys is kept. */
     private CompletableFuture<?> alter(String groupId, ConfigChange change, MetadataImage image, boolean validateOnly) {
         if (image.level() < Commands.GROUP_CONFIGS_LEVEL) {
             throw new InvalidRequestException(

@@ -47,8 +47,8 @@ import org.apache.kafka.common.requests.StreamsGroupHeartbeatResponse.Status;
 import org.apache.kafka.common.requests.SyncGroupRequest;
 
 /**
- * Groups of the classic protocol, consumer groups (KIP-848), streams groups (KIP-1071), and their offsets. {@link KafkaGroups}
- * handles the requests; this class translates between their versions.
+ * Groups of the classic protocol, consumer groups (KIP-848), streams groups (KIP-1071), and their offsets.
+ * {@link KafkaGroups} handles the requests; this class translates between their versions.
  *
  * <p>Thread-safe.
  */
@@ -56,7 +56,10 @@ final class GroupRequests {
     /** Before this version a request names one group and gets one coordinator. */
     private static final short FIRST_BATCHED_FIND_COORDINATOR = 4;
 
-    /** A heartbeat waits this long for the leaders of new internal topics. It must stay well below a session. */
+    /**
+     * A heartbeat waits this long for the leaders of new internal topics. The wait must stay well below the session
+     * timeout.
+     */
     private static final int CREATE_TOPICS_TIMEOUT_MS = 3_000;
 
     /** The topic exists after each of these results, though perhaps without leaders yet. */
@@ -158,8 +161,8 @@ final class GroupRequests {
     }
 
     /**
-     * Each heartbeat names the missing topics until they exist, so a failed creation is retried. Its reason is added
-     * to the status that the member logs.
+     * Creates the missing internal topics of a streams group. The coordinator reports them on each heartbeat until they
+     * exist, so a failed creation is retried. The reason for a failure is added to the status that the member logs.
      */
     private CompletableFuture<StreamsGroupHeartbeatResponseData> createInternalTopics(
             Caller caller, Collection<CreatableTopic> missing, StreamsGroupHeartbeatResponseData response) {

@@ -33,7 +33,7 @@ final class KafkaApis {
     private final Api api;
     private final IntSupplier clusterLevel;
 
-    /** @param clusterLevel according to this node's copy of the metadata */
+    /** @param clusterLevel the cluster level in this node's copy of the metadata */
     KafkaApis(Api api, IntSupplier clusterLevel) {
         this.api = api;
         this.clusterLevel = clusterLevel;
@@ -59,7 +59,7 @@ final class KafkaApis {
         register(key, () -> endpoint);
     }
 
-    /** @param endpoint called once for the requests that a connection starts together */
+    /** @param endpoint supplies the endpoint; called once for each run of requests that a connection starts together */
     void register(ApiKeys key, Supplier<KafkaEndpoint> endpoint) {
         endpoints.put(key, endpoint);
     }
@@ -118,7 +118,10 @@ final class KafkaApis {
         return new Features(clusterLevel.getAsInt()).addTo(response);
     }
 
-    /** librdkafka compresses only for brokers that name version 0 of Produce, although none serves it (KAFKA-18659). */
+    /**
+     * The oldest version to advertise. librdkafka compresses only if the broker advertises version 0 of Produce, so
+     * that version is advertised although it is not served (KAFKA-18659).
+     */
     private static short firstVersion(ApiKeys key) {
         return key == ApiKeys.PRODUCE ? 0 : key.oldestVersion();
     }

@@ -110,8 +110,8 @@ public record KafkaBackend(
     }
 
     /**
-     * Compares a client's leader epoch with this node's (KIP-320). There is no error if the client sends no epoch. Nor is
-     * there one if this node does not lead, because the handler then refuses the request.
+     * Compares a client's leader epoch with this node's (KIP-320). There is no error if the client sends no epoch.
+     * There is also no error if this node does not lead, because the handler then refuses the request.
      */
     Errors checkLeaderEpoch(PartitionId id, int currentLeaderEpoch) {
         int leading = currentLeaderEpoch == NO_LEADER_EPOCH ? 0 : replicas().leadingEpoch(id);

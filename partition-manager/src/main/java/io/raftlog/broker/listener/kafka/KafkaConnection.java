@@ -75,7 +75,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     private int unflushedResponses;
 
     private long lastActivityNanos;
-    /** How long the current incomplete request has been read. */
+    /** The time spent so far on reading the current incomplete request. */
     private Duration readTime = Duration.ZERO;
 
     KafkaConnection(KafkaApis apis, ClientErrorLog errorLog, RequestFrames frames, Duration maxIdle) {
@@ -314,8 +314,9 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     }
 
     /**
-     * Reading continues during a single request, so that a disconnect during a long poll is noticed. It stops while
-     * memory is scarce, because the producers of a busy partition would otherwise use it all.
+     * Whether to keep reading the socket. Reading continues while a single request is pending, so that a disconnect
+     * during a long poll is noticed. It stops while memory is scarce, because the producers of a busy partition would
+     * otherwise use it all.
      */
     private boolean mayRead() {
         int pending = queued.size() + inFlight.size();
@@ -343,8 +344,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         queued.clear();
         while (!inFlight.isEmpty()) {
             InFlight next = inFlight.remove();
-            // Batches stay in their partition's queue. Releasing their memory now would let reconnecting clients fill
-            // the heap.
+            // Produce requests are not cancelled, because their batches stay in the partition's queue. Releasing their
+            // memory now would let reconnecting clients fill the heap.
             if (next.received().request().key() != ApiKeys.PRODUCE) {
                 next.reply().cancel(false);
             }

@@ -12,7 +12,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Handles the requests of one API key that a connection starts together. Its permissions come from {@link KafkaPermissions}.
+ * Handles the requests of one API key that a connection starts together. Its permissions come from
+ * {@link KafkaPermissions}.
  *
  * <p>An instance that keeps state is confined to the connection's event loop.
  */

@@ -29,7 +29,10 @@ final class KafkaErrors {
         return abbreviate(refusal.message() + (refusal.hint().isEmpty() ? "" : " (" + refusal.hint() + ")"));
     }
 
-    /** A message may quote a caller's value, and must still fit into a string of the protocol. Its middle is left out. */
+    /**
+     * Shortens a long message by leaving out its middle. A message may quote a caller's value, and must still fit into
+     * a protocol string.
+     */
     static String abbreviate(String message) {
         int half = MAX_MESSAGE_CHARS / 2;
         return message.length() <= MAX_MESSAGE_CHARS
@@ -51,7 +54,7 @@ final class KafkaErrors {
             case OFFSET_OUT_OF_RANGE -> Errors.OFFSET_OUT_OF_RANGE;
             case LIMIT_EXCEEDED, NODE_IN_USE -> Errors.POLICY_VIOLATION;
             case NOT_LEADER, REPLICA_NOT_HERE, NOT_READY -> Errors.NOT_LEADER_OR_FOLLOWER;
-            // librdkafka takes it for "possibly persisted".
+            // librdkafka reports the records as "possibly persisted" after this error.
             case LEADERSHIP_LOST -> Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
             case BUSY -> Errors.NOT_ENOUGH_REPLICAS;
             case METADATA_UNAVAILABLE, TIMED_OUT, CONNECTION_LOST -> Errors.REQUEST_TIMED_OUT;
@@ -62,7 +65,7 @@ final class KafkaErrors {
             case INVALID_TIMESTAMP -> Errors.INVALID_TIMESTAMP;
             case UNSUPPORTED_BATCH, INVALID_RECORD -> Errors.INVALID_RECORD;
             case RECORD_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
-            // Clients take DUPLICATE_SEQUENCE_NUMBER for success, and Kafka never sends it.
+            // DUPLICATE_SEQUENCE_NUMBER is not used: clients treat it as success, and Kafka never sends it.
             case OUT_OF_ORDER_SEQUENCE, DUPLICATE_TOO_OLD -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
             case UNKNOWN_PRODUCER -> Errors.UNKNOWN_PRODUCER_ID;
             case STALE_PRODUCER_EPOCH -> Errors.INVALID_PRODUCER_EPOCH;

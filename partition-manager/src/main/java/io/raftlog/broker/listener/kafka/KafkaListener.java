@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class KafkaListener implements AutoCloseable {
     private static final int BACKLOG = 1_024;
-    /** Several times the heap that an idle connection takes. */
+    /** The heap budgeted for each connection: several times the heap that an idle connection takes. */
     private static final long HEAP_PER_CONNECTION = 16 << 10;
 
     private final Channel server;
@@ -40,7 +40,7 @@ public final class KafkaListener implements AutoCloseable {
      * Starts the listener.
      *
      * @param clock the cluster time
-     * @param maxOpenFiles the limit of this process
+     * @param maxOpenFiles this process's limit on open files
      * @throws IOException if the address cannot be bound
      */
     public static KafkaListener start(NodeAddress listen, InstantSource clock, long maxOpenFiles, KafkaBackend backend)
@@ -111,7 +111,7 @@ public final class KafkaListener implements AutoCloseable {
         return (int) Math.min(Integer.MAX_VALUE, Math.min(maxOpenFiles / 2, maxHeapBytes / HEAP_PER_CONNECTION));
     }
 
-    /** The address it listens on, with the bound port if port 0 was requested. */
+    /** The address that this server listens on, with the bound port if port 0 was requested. */
     public NodeAddress address() {
         return new NodeAddress(listen.host(), ((InetSocketAddress) server.localAddress()).getPort());
     }

@@ -23,8 +23,9 @@ record KafkaRequest(RequestContext context, AbstractRequest body, AppendOrder or
     }
 
     /**
-     * Whether this request may start before an earlier one of its connection has its response. Partitions append batches
-     * in the order of arrival, but a transactional batch may first wait for its transaction, and others would overtake it.
+     * Whether this request may start before an earlier one of its connection has its response. Partitions append
+     * batches in the order of arrival, but a transactional batch may first wait for its transaction, and others would
+     * overtake it.
      */
     boolean mayOverlap(KafkaRequest earlier) {
         return body instanceof ProduceRequest next

@@ -105,7 +105,8 @@ final class LogRequests {
     }
 
     /**
-     * Applies Kafka's rules. {@code raftlog topic trim} also accepts a compacted topic, because a restore needs that.
+     * Applies Kafka's rules for DeleteRecords, which refuse a topic that is only compacted. {@code raftlog topic trim}
+     * accepts such a topic, because a restore needs to trim it.
      */
     private Errors check(PartitionId id, long offset) {
         if (backend.replicas().leadingEpoch(id) == 0) {
@@ -121,7 +122,7 @@ final class LogRequests {
         return offset < DeleteRecordsRequest.HIGH_WATERMARK ? Errors.OFFSET_OUT_OF_RANGE : Errors.NONE;
     }
 
-    /** 0 without a replica, in which case the request fails anyway. */
+    /** Returns 0 if this node has no replica, in which case the request fails anyway. */
     private long highWatermark(PartitionId id) {
         return backend.replicas()
                 .status(id)

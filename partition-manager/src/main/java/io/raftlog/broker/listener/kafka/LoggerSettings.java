@@ -76,7 +76,7 @@ final class LoggerSettings implements ConfigResources {
         return CompletableFuture.completedFuture(null);
     }
 
-    /** Null for the level of the logger's parent. */
+    /** The level that an operation sets; null if the logger is to inherit its parent's level. */
     private static @Nullable Level level(Operation operation) {
         if (operation.type() == OpType.DELETE) {
             if (operation.key().equals(ROOT)) {
@@ -87,7 +87,7 @@ final class LoggerSettings implements ConfigResources {
             throw new InvalidConfigurationException(
                     operation.value() + " is not one of " + new TreeSet<>(LogLevelConfig.VALID_LOG_LEVELS));
         }
-        // Logback has no FATAL, and OFF would hide the errors of Ratis on which a node stops (RatisErrors).
+        // Logback has no FATAL, and OFF would hide the Ratis errors that make a node stop (RatisErrors).
         return LogLevelConfig.FATAL_LOG_LEVEL.equals(operation.value())
                 ? Level.ERROR
                 : Level.toLevel(operation.value());
@@ -97,7 +97,7 @@ final class LoggerSettings implements ConfigResources {
         return level.equals(Level.OFF) ? LogLevelConfig.FATAL_LOG_LEVEL : level.toString();
     }
 
-    /** Empty in a process that logs with another library. */
+    /** The loggers by name; empty if the process does not log with Logback. */
     private static Map<String, Logger> loggers() {
         Map<String, Logger> loggers = new TreeMap<>();
         if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {

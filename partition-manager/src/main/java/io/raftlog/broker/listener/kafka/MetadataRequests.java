@@ -151,8 +151,8 @@ final class MetadataRequests {
     }
 
     /**
-     * The leader of the metadata group, or this node if clients cannot reach that one. Every node accepts controller
-     * requests.
+     * The node to report as the controller: the leader of the metadata group, or this node if clients cannot reach the
+     * leader. Every node accepts controller requests.
      */
     private int controller(List<Broker> brokers) {
         int leader = backend.metadata().leaderId();

@@ -184,8 +184,8 @@ final class OffsetRequests {
                         .thenApply(found -> found.map(end ->
                                         response.setLeaderEpoch(end.epoch()).setEndOffset(end.endOffset()))
                                 .orElse(response)),
-                // This is the only error after which all clients retry, so it also stands for an unconfirmed
-                // leadership.
+                // This is the only error after which all clients retry, so it is also returned if no quorum confirms
+                // the leadership.
                 error -> response.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code()));
     }
 }

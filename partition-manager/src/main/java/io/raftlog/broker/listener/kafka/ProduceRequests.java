@@ -49,7 +49,7 @@ final class ProduceRequests {
 
     private static final short HAS_MESSAGE = 8;
     private static final short HAS_ABORTABLE = 11;
-    /** From this version on a partition's leader adds it to the producer's transaction (KIP-890). */
+    /** From this version on the leader adds its partition to the producer's transaction (KIP-890). */
     private static final short LEADER_ENLISTS = 12;
 
     private static final short HAS_TOPIC_ID = 13;
@@ -75,8 +75,8 @@ final class ProduceRequests {
     private record Append(ByteBuffer batch, CompletableFuture<AppendResult.Appended> result) {}
 
     /**
-     * The requests that a connection starts together. All their batches for a partition are appended at once, so that they
-     * can share one entry of the Raft log.
+     * The requests that a connection starts together. All their batches for a partition are appended at once, so that
+     * they can share one entry of the Raft log.
      */
     private final class Round extends KafkaEndpoint {
         private final Map<PartitionId, List<Append>> appends = new LinkedHashMap<>();
@@ -92,7 +92,10 @@ final class ProduceRequests {
             return produce((ProduceRequest) request.body(), appends, request.order());
         }
 
-        /** The node may be ready for the next request, whose batches must not overtake these. */
+        /**
+         * Refuses the batches through the connection's {@link AppendOrder}. The node may be ready when the next request
+         * arrives, and that request's batches must not overtake these.
+         */
         @Override
         CompletableFuture<Reply> notReady(KafkaRequest request, Refusal refusal) {
             Map<PartitionId, List<Append>> refused = new LinkedHashMap<>();
@@ -110,7 +113,8 @@ final class ProduceRequests {
     }
 
     /**
-     * Adds the request's partitions to its transaction, or verifies them. Its batches are already waiting for this.
+     * Adds the request's partitions to its transaction, or verifies that the producer has added them. The request's
+     * batches are already waiting for the result.
      */
     private void enlist(ProduceRequest request) {
         String transactionalId = request.transactionalId();
@@ -154,7 +158,9 @@ final class ProduceRequests {
         }
     }
 
-    /** The bytes, which must be exactly one batch to pass validation; empty if the client sent none. */
+    /**
+     * The partition's record bytes, which must be exactly one batch to pass validation; empty if the client sent none.
+     */
     private static ByteBuffer batch(PartitionProduceData partition) {
         return partition.records() instanceof MemoryRecords records
                 ? records.buffer().slice()
@@ -233,7 +239,10 @@ final class ProduceRequests {
         }
     }
 
-    /** Like Kafka, closes the connection after an error, so that the client refreshes its metadata. */
+    /**
+     * The reply for {@code acks=0}. As in Kafka, an error closes the connection, so that the client refreshes its
+     * metadata.
+     */
     private static Reply withoutResponse(List<TopicProduceResponse> topics) {
         boolean failed = topics.stream()
                 .flatMap(topic -> topic.partitionResponses().stream())
@@ -310,7 +319,10 @@ final class ProduceRequests {
         return Refusal.of(ErrorCode.BUSY, refusal.message() + "; its oldest batch is taken when it is sent again");
     }
 
-    /** Checks what this request version may carry. No client retries these errors, so they need no fence. */
+    /**
+     * Checks that the records are allowed in this request version. No client retries these errors, so they need no
+     * fence.
+     */
     private static Optional<ApiException> malformed(PartitionProduceData partition, short version) {
         try {
             ProduceRequest.validateRecords(version, partition.records());

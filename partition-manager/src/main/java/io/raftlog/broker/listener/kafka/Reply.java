@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable.
  *
- * @param message null if the client waits for none: a produce request with {@code acks=0}
+ * @param message the response; null for a produce request with {@code acks=0}, which gets no response
  * @param closes whether the connection ends
  * @param done run once the message was sent, or will never be
  */

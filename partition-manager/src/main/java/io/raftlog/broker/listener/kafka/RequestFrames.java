@@ -18,7 +18,10 @@ import java.util.Arrays;
  * <p>Confined to the connection's event loop.
  */
 final class RequestFrames extends ChannelInboundHandlerAdapter {
-    /** A full read of the socket, 64 KiB, is enough for a request of 1 MiB, the largest of most clients. */
+    /**
+     * The factor by which a request's array grows. One full socket read (64 KiB) then allocates enough for a request of
+     * 1 MiB, the largest that most clients send.
+     */
     private static final int GROWTH_FACTOR = 16;
 
     /** The first two bytes of a TLS handshake: the record type and the major version. */
@@ -31,7 +34,7 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
 
     private final RequestMemory memory;
     private final int maxBytes;
-    /** Read from the socket, and not yet in a request. */
+    /** The bytes that were read from the socket and not yet copied into a request. */
     private ByteBuf input = Unpooled.EMPTY_BUFFER;
 
     private int lengthBytesRead;
@@ -41,7 +44,10 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     private RequestMemory.Share share;
     private boolean waiting;
 
-    /** @param maxBytes of one request; a longer one ends the connection, as in Kafka ({@code socket.request.max.bytes}) */
+    /**
+     * @param maxBytes the size limit of one request; a longer request closes the connection, as in Kafka
+     *     ({@code socket.request.max.bytes})
+     */
     RequestFrames(RequestMemory memory, int maxBytes) {
         this.memory = memory;
         this.maxBytes = maxBytes;

@@ -5,11 +5,17 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Function;
 
-/** The partitions of a request as Kafka reads them: a partition that is named twice counts once, as it was named last. */
+/**
+ * The partitions of a request as Kafka reads them: a partition that is named twice counts once, and its last entry
+ * wins.
+ */
 final class RequestedPartitions {
     private RequestedPartitions() {}
 
-    /** By topic name and partition index, in the order of the request. Topics without partitions are left out. */
+    /**
+     * Returns the entries by topic name and partition index, in the order of the request. Topics without partitions are
+     * left out.
+     */
     static <T, P> Map<String, Map<Integer, P>> byTopic(
             Collection<T> topics,
             Function<T, String> name,

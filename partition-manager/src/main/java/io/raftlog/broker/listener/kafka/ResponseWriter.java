@@ -42,10 +42,11 @@ final class ResponseWriter implements Writable {
     }
 
     /**
-     * The length, the header and the body.
+     * Serializes the length prefix, the header and the body.
      *
-     * @return what is to be written to the socket, one after the other; never empty
-     * @throws RuntimeException if {@code body} has a field that {@code version} lacks: a defect of the handler that filled it
+     * @return the parts to write to the socket, in order; never empty
+     * @throws RuntimeException if {@code body} has a field that {@code version} lacks: a defect of the handler that
+     *     filled it
      */
     static List<Object> write(
             ByteBufAllocator allocator, ApiKeys api, short version, int correlationId, ApiMessage body) {

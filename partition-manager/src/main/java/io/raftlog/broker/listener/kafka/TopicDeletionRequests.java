@@ -20,7 +20,8 @@ import org.apache.kafka.common.requests.DeleteTopicsRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes topics, by name or by id. As in Kafka, repeated entries are refused, and so is a name together with its id.
+ * Deletes topics, by name or by id. As in Kafka, repeated entries are refused, and so is a topic that appears both by
+ * name and by id.
  *
  * <p>Thread-safe.
  */
@@ -59,7 +60,7 @@ final class TopicDeletionRequests {
                     .map(topic -> new Target(null, KafkaBackend.uuid(topic.id())))
                     .filter(distinct::contains);
             if (byId.isPresent() && !duplicates.contains(byName)) {
-                // Refused like one entry that has both.
+                // Merge the two entries into one with both a name and an id, which is then refused.
                 entries.add(new Target(byName.name(), byId.get().id()));
                 distinct.remove(byName);
                 distinct.remove(byId.get());

@@ -82,8 +82,8 @@ final class TopicRequests {
     }
 
     /**
-     * Expires before the request's timeout. Kafka's clients would retry at the timeout, and then get
-     * TOPIC_ALREADY_EXISTS.
+     * The deadline of the wait for leaders. It expires before the request's timeout, because Kafka's clients would
+     * retry at the timeout, and then get TOPIC_ALREADY_EXISTS.
      */
     private record Deadline(long nanos) {
         static Deadline within(int timeoutMs) {
@@ -102,8 +102,8 @@ final class TopicRequests {
     }
 
     /**
-     * One result for each name. A duplicate name is refused. If the other entries add too many partitions, all entries
-     * fail.
+     * Runs the action for each topic, and returns one result for each name. A name that occurs more than once is
+     * refused. If the remaining entries together add too many partitions, all entries fail.
      */
     private static <T, R> CompletableFuture<List<R>> forEachTopic(
             Collection<T> topics,
@@ -248,7 +248,7 @@ final class TopicRequests {
                 .toList();
     }
 
-    /** The metadata group checks assignments; this keeps their size within that of a command. */
+    /** Bounds the size of the assignments, so that they fit into a command. The metadata group validates the rest. */
     private static void requireProposable(List<List<Integer>> assignments, MetadataImage image) {
         if (assignments.stream().anyMatch(nodes -> nodes.size() > image.nodes().size())) {
             throw new InvalidReplicaAssignmentException("an assignment has more nodes than the cluster");

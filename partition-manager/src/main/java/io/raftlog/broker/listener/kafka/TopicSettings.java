@@ -76,7 +76,7 @@ final class TopicSettings implements ConfigResources {
         if (isSet) {
             synonyms.add(new Synonym(key.name, value, ConfigSource.TOPIC_CONFIG));
         }
-        // Where brokers have a setting in several units, Kafka names none of them.
+        // If a broker config exists in several units (ms, minutes, hours), Kafka lists none as a synonym.
         List<ConfigSynonym> brokerSynonyms =
                 ServerTopicConfigSynonyms.ALL_TOPIC_CONFIG_SYNONYMS.getOrDefault(key.name, List.of());
         if (brokerSynonyms.size() == 1) {
@@ -98,7 +98,7 @@ final class TopicSettings implements ConfigResources {
                 backend.handlers().topics().alter(topicChange(name, change, validateOnly, current), List.of()));
     }
 
-    /** Names only the keys that the client changes, so that a concurrent change of others is kept. */
+    /** Includes only the keys that the client changes, so that a concurrent change to other keys is kept. */
     private static AlterTopicRequest topicChange(
             String name, ConfigChange change, boolean validateOnly, MetadataImage image) {
         Optional<RegisteredTopic> topic = image.topic(name);

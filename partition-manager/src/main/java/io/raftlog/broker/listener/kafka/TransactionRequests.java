@@ -64,7 +64,7 @@ final class TransactionRequests {
     /** Earlier versions of InitProducerId use INVALID_PRODUCER_EPOCH in place of PRODUCER_FENCED. */
     private static final short FIRST_INIT_VERSION_WITH_FENCED = 4;
 
-    /** The same for AddPartitionsToTxn, AddOffsetsToTxn and EndTxn. */
+    /** The first version of AddPartitionsToTxn, AddOffsetsToTxn and EndTxn that has PRODUCER_FENCED. */
     private static final short FIRST_VERSION_WITH_FENCED = 2;
 
     /** From this version on, EndTxn and TxnOffsetCommit follow version 2 of the transaction protocol. */
@@ -218,7 +218,10 @@ final class TransactionRequests {
                 .thenApply(error -> response.setErrorCode(error.code()));
     }
 
-    /** Kafka's brokers send this to each other. The only client is {@code kafka-transactions.sh abort}. */
+    /**
+     * Handles WriteTxnMarkers, which Kafka's brokers send to each other. The only client that sends it is
+     * {@code kafka-transactions.sh abort}.
+     */
     private CompletableFuture<WriteTxnMarkersResponseData> writeMarkers(WriteTxnMarkersRequestData request) {
         var response = new WriteTxnMarkersResponseData();
         List<CompletableFuture<Void>> written = new ArrayList<>();

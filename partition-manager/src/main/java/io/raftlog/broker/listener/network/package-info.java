@@ -1,4 +1,4 @@
-/** Limits on network connections, shared by the protocol fronts. */
+/** Limits on network connections, shared by the listeners. */
 @NullMarked
 package io.raftlog.broker.listener.network;
 

@@ -123,7 +123,10 @@ final class GrpcPeer {
         }
     }
 
-    /** Whether the node's machine refused the connection. A timeout is different: it proves nothing. */
+    /**
+     * Whether the node's machine refused the connection. A timeout does not count, because it does not prove that the
+     * process has ended.
+     */
     private static boolean isRefused(@Nullable Throwable cause) {
         for (Throwable link = cause; link != null; link = link.getCause()) {
             if (link instanceof ConnectTimeoutException) {

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The connections to the other nodes, on their ports for clients.
+ * The connections to the other nodes, on their client ports.
  *
  * <p>Thread-safe.
  */

@@ -10,15 +10,15 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The connection to another node on its port for clients. It is opened by the first call, and after a break by the next
- * call. Responses arrive on transport threads.
+ * The connection to another node on its client port. The first call opens the connection, and the next call reopens it
+ * after a failure. Responses arrive on transport threads.
  *
  * <p>Thread-safe.
  */
 final class NodeChannel {
-    /** A machine without power neither accepts nor refuses a connection. */
+    /** Connecting needs a timeout, because a machine without power neither accepts nor refuses a connection. */
     static final int CONNECT_TIMEOUT_MS = 1_000;
-    /** gRPC accepts no less than ten seconds; the server permits five. */
+    /** The ping interval. Ten seconds is gRPC's minimum; the server permits a ping every five seconds. */
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
 
     private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(2);

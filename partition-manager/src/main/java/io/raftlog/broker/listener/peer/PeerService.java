@@ -54,9 +54,9 @@ public final class PeerService extends PeerGrpc.PeerImplBase implements AutoClos
             new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raftlog-heartbeats"));
 
     /**
-     * @param state the content of a heartbeat, with all partitions that this node leads; called for each one, must not
-     *     block
-     * @param quorum empty unless this node leads the metadata group
+     * @param state the content of a heartbeat, with all partitions that this node leads; called for each heartbeat, and
+     *     must not block
+     * @param quorum the state of the metadata quorum; empty unless this node leads the metadata group
      */
     public PeerService(
             Identity identity,
@@ -122,7 +122,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase implements AutoClos
                 if (out.isCancelled()) {
                     watchers.remove(this);
                 } else if (out.isReady()) {
-                    // Otherwise heartbeats for a node that does not read would pile up here.
+                    // Send only if the stream is ready, or heartbeats would pile up for a node that does not read.
                     out.onNext(PeerWire.encode(now, identity.nodeId(), lastReported));
                     lastReported = now.leads().epochs();
                 }

@@ -22,12 +22,13 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Converts heartbeats and pre-votes. */
+/** Converts heartbeats and pre-votes to and from their protobuf messages. */
 final class PeerWire {
     private PeerWire() {}
 
     /**
-     * @param lastReported the partitions in the previous heartbeat of this stream, with their epochs; null for the first one
+     * @param lastReported the partitions in the previous heartbeat of this stream, with their epochs; null for the
+     *     first one
      */
     static Heartbeat encode(PeerLinks.Beat beat, int nodeId, @Nullable Map<PartitionId, Integer> lastReported) {
         Map<PartitionId, Integer> now = beat.leads().epochs();

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * Sends the files of one replica. It handles one request at a time, and sends a chunk when the receiver has taken the
  * previous one and the rate limit allows it.
  *
- * <p>gRPC calls it from one thread at a time; another thread reads the files, and only that one sends.
+ * <p>gRPC calls it from one thread at a time; an executor thread reads the files, and only that thread sends.
  */
 final class SeedStream implements StreamObserver<SeedRequest> {
     private static final Logger LOG = LoggerFactory.getLogger(SeedStream.class);
@@ -68,7 +68,7 @@ final class SeedStream implements StreamObserver<SeedRequest> {
         this.out = out;
     }
 
-    /** To be called before gRPC's call to the service returns. */
+    /** Starts reading the stream. Call this before the service method returns to gRPC. */
     SeedStream open() {
         out.disableAutoRequest();
         out.setOnCancelHandler(this::close);
@@ -188,7 +188,7 @@ final class SeedStream implements StreamObserver<SeedRequest> {
         }
     }
 
-    /** False if the call has ended. */
+    /** Waits until the stream can take another message. Returns false if the call has ended. */
     private synchronized boolean awaitReady() throws IOException, InterruptedException {
         long deadline = System.nanoTime() + IDLE_TIMEOUT.toNanos();
         while (!closed && !out.isReady()) {

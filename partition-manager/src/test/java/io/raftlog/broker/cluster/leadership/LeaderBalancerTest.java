@@ -23,7 +23,7 @@ class LeaderBalancerTest {
     private final LeaderBalancer balancer = new LeaderBalancer(
             1, metadata::image, groups, Duration.ofSeconds(2), node -> !ineligible.contains(node), noOps::add);
     private final RegisteredTopic orders = metadata.create("orders", 3, 3);
-    /** Its preferred leader is node 2. */
+    /** The second partition, whose preferred leader is node 2. */
     private final UUID second = orders.partitionId(1).asUuid();
 
     @Test

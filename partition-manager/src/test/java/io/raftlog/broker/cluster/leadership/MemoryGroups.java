@@ -32,7 +32,7 @@ public final class MemoryGroups implements RaftGroups {
     public final Map<UUID, String> quarantined = new HashMap<>();
     /** Groups without any files on this node. */
     public final Set<UUID> wiped = new HashSet<>();
-    /** What each group was last opened with. */
+    /** The history with which each group was last opened. */
     public final Map<UUID, ReplicaHistory> histories = new HashMap<>();
     /** Nodes that do not respond. */
     public final Set<Integer> unreachable = new HashSet<>();

@@ -42,8 +42,8 @@ class FailureDetectorProperties {
         cluster.runFor(1_000);
 
         cluster.kill(1);
-        // Time to suspect the node, to wait until the logs are stable, and for a request and its response, some of them
-        // twice.
+        // This is enough time to suspect the node, to wait until the logs are stable, and to exchange pre-votes, even
+        // if some of these steps are repeated.
         cluster.runFor(1_000);
 
         assertThat(cluster.leaders.values()).doesNotContain(1);

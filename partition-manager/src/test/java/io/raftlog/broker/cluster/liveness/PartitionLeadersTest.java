@@ -15,7 +15,7 @@ class PartitionLeadersTest {
     private final MemoryNode node = new MemoryNode();
     private final PartitionId id = node.topic("orders", 1).partitionId(0);
 
-    /** The local replica is in epoch 7. A local leader of -1 means that there is no replica, and 0 that none is known. */
+    /** The local replica is in epoch 7. A local leader of -1 means no local replica, and 0 means no known leader. */
     @ParameterizedTest
     @CsvSource({
         "2, 3, 6, 2",

@@ -47,7 +47,7 @@ final class SimulatedCluster {
     }
 
     final List<Election> elections = new ArrayList<>();
-    /** 0 for a group that lost its leader in an election without a winner. */
+    /** The leader of each group; 0 for a group that lost its leader in an election without a winner. */
     final Map<UUID, Integer> leaders = new TreeMap<>();
 
     private final Map<Integer, Member> members = new TreeMap<>();
@@ -209,7 +209,7 @@ final class SimulatedCluster {
         }
     }
 
-    /** As in Raft: nodes that run vote for the candidate unless their log is longer. */
+    /** As in Raft, each running node votes for the candidate unless its own log is longer. */
     private void elect(int node, UUID group) {
         if (electionCounts.merge(group, 1, Integer::sum) <= failedElections) {
             leaders.put(group, 0);

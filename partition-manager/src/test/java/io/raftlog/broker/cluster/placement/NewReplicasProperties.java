@@ -29,7 +29,8 @@ import net.jqwik.api.lifecycle.AfterTry;
 import net.jqwik.api.lifecycle.BeforeTry;
 
 /**
- * A node that is killed repeatedly, and loses replicas while it is down. A replica that was open may have acknowledged entries, whatever the metadata says, so it must never vote with an empty log.
+ * A node that is killed repeatedly, and loses replicas while it is down. A replica that was open may have acknowledged
+ * entries, whatever the metadata says, so it must never vote with an empty log.
  */
 class NewReplicasProperties {
     private static final int STEPS = 40;

@@ -282,7 +282,8 @@ class ReplicaReconcilerTest {
     @Test
     void aReplicaIsNewOnlyTheFirstTimeItIsOpened() {
         reconciler.reconcile(metadata.image());
-        // The topic is created while this node is down, so the others may elect a leader before it has an entry.
+        // The topic is created while this node is down, so the other nodes may elect a leader before this node's
+        // replica has an entry.
         UUID orders = metadata.create("orders", 1, 3).partitionId(0).asUuid();
 
         start();

@@ -36,7 +36,7 @@ class GroupLimitsTest {
             assertRefused(refusal(groups, join(groups, "third", 2)), "third", "2", "group.max.groups");
             committed(groups, "offsets-alone", 2 + epoch, 0, 1);
             groups.await(join(groups, "with-members", 3 + epoch));
-            // The next coordinator counts the same number.
+            // The limit must still hold after a failover, when the next coordinator counts the groups.
             groups.failOver(PLENTY, true);
             groups.settle();
         }

@@ -22,7 +22,10 @@ class HeartbeatWaitersProperties {
     private static final int PARTITIONS = 12;
     private static final int MAX_MEMBERS = 6;
     private static final int MEMBERSHIP_CHANGES = 15;
-    /** One member revokes, another takes over, and both may be woken once more for each other member. */
+    /**
+     * A bound on the heartbeats until the group is stable. One member revokes, another takes over, and both may be
+     * woken once more for each other member.
+     */
     private static final int MAX_HEARTBEATS = 20 * MAX_MEMBERS;
 
     private final SimulatedGroups groups = new SimulatedGroups(PARTITIONS);
@@ -81,7 +84,7 @@ class HeartbeatWaitersProperties {
         return member;
     }
 
-    /** Another heartbeat if its partitions have changed, to report them. */
+    /** Sends a heartbeat, and repeats it while the member's partitions change, so that the member reports them. */
     private void heartbeat(SimulatedMember member) {
         Set<PartitionId> before;
         do {

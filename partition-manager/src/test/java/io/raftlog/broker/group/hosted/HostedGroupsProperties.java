@@ -47,8 +47,8 @@ class HostedGroupsProperties {
 
         final List<SentHeartbeat> sent = new ArrayList<>();
         /**
-         * Members of which an old heartbeat arrived again since their last one: the coordinator may believe that they
-         * revoked what they got in between.
+         * The members for which an old heartbeat was redelivered after their latest heartbeat. The coordinator may
+         * believe that they have revoked the partitions that they were assigned in between.
          */
         final Set<UUID> replayed = new HashSet<>();
 
@@ -102,8 +102,8 @@ class HostedGroupsProperties {
         }
 
         /**
-         * Any other member that still reads it was removed from the group, or had an old heartbeat repeated, and cannot
-         * commit.
+         * Asserts that any other member that still reads the partition was removed from the group or had an old
+         * heartbeat redelivered. Such a member cannot commit.
          */
         private void assertNoOtherMemberReads(PartitionId partition, SimulatedMember given) {
             Set<UUID> inGroup = new HashSet<>();
@@ -167,7 +167,7 @@ class HostedGroupsProperties {
             }
         }
 
-        /** An old message arrives again, here or at the former leader's node. */
+        /** Redelivers an old heartbeat, to the current coordinator or to the other node. */
         void replayHeartbeat() {
             if (!sent.isEmpty()) {
                 SentHeartbeat late = sent.get(random.nextInt(sent.size()));
@@ -190,7 +190,7 @@ class HostedGroupsProperties {
             checkInvariants();
         }
 
-        /** Acknowledged offsets are there, and none that was seen goes back. */
+        /** Checks that no acknowledged offset is lost, and that no offset is lower than it was in an earlier read. */
         void checkInvariants() {
             Map<PartitionId, Offset> now = groups.offsets().offsets();
             acknowledged.forEach((partition, offset) -> assertThat(now).containsKey(partition));
@@ -244,7 +244,10 @@ class HostedGroupsProperties {
         run.checkInvariants();
     }
 
-    /** A heartbeat from before an assignment arrives after it, and is taken for the revocation. */
+    /**
+     * A heartbeat that was sent before an assignment arrives after it, so the coordinator believes that the member has
+     * revoked the new partitions.
+     */
     @Example
     void aLateHeartbeatMayMakeTwoReadAPartitionOfWhichOneCanCommit() {
         whateverHappensNoOffsetGoesBackAndNoPartitionHasTwoOwners(1334535504542L);

@@ -189,7 +189,7 @@ class KafkaGroupsTest extends KafkaGroupRequests {
         assertThat(committed()).isEqualTo(700);
     }
 
-    /** Its successor may have accepted commits. */
+    /** The new coordinator may have accepted commits, so the deposed coordinator's offsets may be stale. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aDeposedCoordinatorReturnsNoOffsets(boolean stable) {

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MemberSessionsTest extends KafkaGroupRequests {
     private static final int KAFKA_SESSION_MS = 45_000;
     private static final String SDK = new UUID(7, 1).toString();
-    /** Of the same form, which a Kafka client may choose. */
+    /** The id of the Kafka member. It has the same form as an SDK member's id, which a Kafka client may choose. */
     private static final String KAFKA = new UUID(7, 2).toString();
 
     @ParameterizedTest

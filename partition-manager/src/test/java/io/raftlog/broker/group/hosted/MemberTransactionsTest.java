@@ -83,7 +83,7 @@ class MemberTransactionsTest {
         assertThat(groups.awaitError(start)).isEmpty();
     }
 
-    /** A group with many members always has one. */
+    /** A group with many members always has an open transaction, so a member must not wait for later ones. */
     @Test
     void aMemberBeginsWhileALaterTransactionIsOpen() {
         heartbeat(member);
@@ -96,7 +96,7 @@ class MemberTransactionsTest {
         assertThat(groups.awaitError(start)).isEmpty();
     }
 
-    /** It would hide all later records from read-committed consumers. */
+    /** The open transaction would hide all later records from read-committed consumers. */
     @Test
     void theOpenTransactionOfAFormerMemberIsAbortedBeforeItsSuccessorBegins() {
         heartbeat(member);
@@ -144,7 +144,7 @@ class MemberTransactionsTest {
                         Optional.of(new TransactionalProducer(transaction, PRODUCER, (short) 0))));
     }
 
-    /** The transaction is committed, and the offsets in it count. Its output lacks the marker. */
+    /** Commits the transaction and applies its offsets, but writes no marker to the output partition. */
     private void end() {
         groups.log.apply(TransactionChanges.decide(transaction, PRODUCER, (short) 0, true, 0));
         groups.await(groups.coordinator().endTransaction(PRODUCER, (short) 0, true));

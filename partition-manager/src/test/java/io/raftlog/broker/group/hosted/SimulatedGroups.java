@@ -147,7 +147,9 @@ final class SimulatedGroups {
         run();
     }
 
-    /** The handler in front of the current coordinator. Its proposals are applied immediately, and it has no timeouts. */
+    /**
+     * The handler in front of the current coordinator. Its proposals are applied immediately, and it has no timeouts.
+     */
     GroupHandler handler(LeaderQueries leaders) {
         MetadataGroup direct = new MetadataGroup() {
             @Override

@@ -14,7 +14,10 @@ import net.jqwik.api.ShrinkingMode;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Offsets of one partition in the transactions of three producers, against a list of all that were written. */
+/**
+ * Offsets of one partition in the transactions of three producers, checked against a list of all offsets that were
+ * written.
+ */
 class TransactionalOffsetsProperties {
     @Property(tries = 1000, shrinking = ShrinkingMode.OFF)
     void theLastWrittenOfTheCommittedOffsetsCounts(@ForAll long seed) {
@@ -69,7 +72,7 @@ class TransactionalOffsetsProperties {
                 }
                 default -> endIfOpen(producer, random.nextInt(4) > 0);
             }
-            // Otherwise the next step comes before the coordinator's timers.
+            // Run the coordinator's timers only sometimes, so that the next step may come before them.
             if (random.nextBoolean()) {
                 steps.add("timers");
                 runTimers();

@@ -22,7 +22,7 @@ final class VirtualEnvironment {
     private final List<VirtualTimer> timers = new ArrayList<>();
     private final List<EventQueue> events = new ArrayList<>();
 
-    /** Run before each start of a coordinator, which fails with what this throws. */
+    /** Runs before each start of a coordinator. If it throws, the start fails with that exception. */
     Runnable onOpen = () -> {};
 
     CoordinatorThreads open() {

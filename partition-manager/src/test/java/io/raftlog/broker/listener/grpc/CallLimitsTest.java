@@ -140,7 +140,7 @@ class CallLimitsTest {
         serve(new CallLimits(SHORT_TIMEOUT, 1_000, 1 << 30));
         try (RawHttp2 caller = connect(1 << 20)) {
             caller.begin(1, ECHO);
-            // Nothing follows, so this call is cancelled; the stream has lasted longer.
+            // The unary call gets no message and times out. The streaming call began earlier, and must survive.
             caller.begin(5, UNARY);
             assertThat(endOf(5, caller).type()).isEqualTo(RawHttp2.RST_STREAM);
 

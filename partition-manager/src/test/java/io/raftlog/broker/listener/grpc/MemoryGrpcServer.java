@@ -69,7 +69,7 @@ final class MemoryGrpcServer implements AutoCloseable {
     private final GrpcListener listener;
     final ManagedChannel channel;
 
-    /** @param maxBytesPerStream received from one producer's stream and not yet acknowledged */
+    /** @param maxBytesPerStream the limit on the unacknowledged bytes of one produce stream */
     MemoryGrpcServer(int maxBytesPerStream) throws IOException {
         this(maxBytesPerStream, Authorizer.ALLOW_ALL, NodeMeter.NONE);
     }

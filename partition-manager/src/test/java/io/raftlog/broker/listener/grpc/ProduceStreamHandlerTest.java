@@ -82,7 +82,8 @@ class ProduceStreamHandlerTest {
         producer.send(1, server.id, MemoryNode.batch(10));
         await().atMost(MemoryGrpcServer.DEADLINE).until(() -> server.partition.heldBack() == 1);
         producer.end();
-        // On the same connection and thread: after this response, the end of the stream was handled.
+        // This call uses the same connection and server thread, so its response shows that the server has handled the
+        // end of the stream.
         server.broker().initProducer(InitProducerRequest.getDefaultInstance());
 
         server.partition.release();

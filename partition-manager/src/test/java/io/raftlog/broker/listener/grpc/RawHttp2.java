@@ -42,7 +42,7 @@ public final class RawHttp2 implements Closeable {
         socket.setSoTimeout(TIMEOUT_MS);
     }
 
-    /** @param window bytes of a response that the other side may send; 0: none is ever read */
+    /** @param window the flow-control window of each stream, in bytes; with 0 the server can send no response data */
     public static RawHttp2 connect(int port, int window) throws IOException {
         var connection = new RawHttp2(new Socket("127.0.0.1", port));
         connection.out.write(PREFACE);
@@ -55,7 +55,7 @@ public final class RawHttp2 implements Closeable {
                         .putInt(window)
                         .array());
         if (window > 0) {
-            // The window of the whole connection.
+            // Also enlarge the flow-control window of the whole connection.
             connection.send(
                     WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(4).putInt(1 << 30).array());
         }
@@ -71,7 +71,7 @@ public final class RawHttp2 implements Closeable {
         out.write(bytes);
     }
 
-    /** @param length the length in the frame header, right or wrong */
+    /** @param length the length to write in the frame header; it need not match the payload */
     public static byte[] frame(int length, int type, int flags, int stream, byte[] payload) {
         return ByteBuffer.allocate(9 + payload.length)
                 .put((byte) (length >>> 16))
@@ -121,7 +121,7 @@ public final class RawHttp2 implements Closeable {
         block.writeBytes(value.getBytes(US_ASCII));
     }
 
-    /** Waits for the next frame. {@link IOException} if the connection ends. */
+    /** Waits for the next frame. Throws {@link IOException} if the connection ends. */
     public Frame next() throws IOException {
         int length = in.readUnsignedByte() << 16 | in.readUnsignedShort();
         int type = in.readUnsignedByte();
@@ -132,7 +132,7 @@ public final class RawHttp2 implements Closeable {
         return new Frame(type, flags, stream, ByteBuffer.wrap(payload));
     }
 
-    /** Waits for a frame of this type. {@link IOException} if the connection ends. */
+    /** Waits for a frame of this type. Throws {@link IOException} if the connection ends. */
     public Frame next(int type) throws IOException {
         Frame frame = next();
         while (frame.type() != type) {

@@ -77,7 +77,7 @@ class FetchSessionProperties {
 
         int returnedPartitions;
 
-        /** @return false if it was refused */
+        /** @return false if the node refused the request */
         boolean fetch(Map<TopicPartition, State> node, boolean responseIsLost) {
             FetchSessionHandler.Builder builder = handler.newBuilder();
             positions.forEach((partition, position) -> builder.add(
@@ -97,7 +97,7 @@ class FetchSessionProperties {
                     .build(version);
             requestedPartitions = built.toSend().size();
 
-            // As the node reads it: without the fields that this version lacks.
+            // Serialize and parse the request, so that it loses the fields that this version lacks.
             FetchSessions.Lookup lookup = sessions.begin(
                     FetchRequest.parse(request.serialize(), version).data(), version > BY_NAME);
             if (lookup instanceof FetchSessions.Refused refused) {

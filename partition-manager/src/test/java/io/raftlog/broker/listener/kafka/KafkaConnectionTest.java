@@ -336,7 +336,7 @@ class KafkaConnectionTest {
         return new Producing(topic, node.host(topic.partitionId(0)));
     }
 
-    /** A client whose two batches were refused just before this node won. */
+    /** A client whose two batches were refused just before this node won the election. */
     private EmbeddedChannel refusedDuringAnElection(Producing producing) {
         EmbeddedChannel client = connect(memory);
         client.freezeTime();

@@ -42,7 +42,10 @@ import org.junit.jupiter.api.Test;
 
 /** Every API key that the Kafka listener serves passes the {@link Api}. */
 class KafkaPermissionsTest {
-    /** The name in brackets is the field of the request that names the resource. The error is that of a node that is not ready. */
+    /**
+     * The name in brackets is the field of the request that names the resource. The error is that of a node that is not
+     * ready.
+     */
     private static final String PERMISSIONS = """
             Produce: WRITE Topic(name), WRITE TransactionalId(transactionalId); NOT_LEADER_OR_FOLLOWER
             Fetch: READ Topic(topic); NOT_LEADER_OR_FOLLOWER

@@ -53,7 +53,7 @@ class LeaderWaitTest {
         }
     }
 
-    /** Each wait would also delay the other responses on its connection. */
+    /** If later requests waited too, each would delay the other responses on its connection. */
     @Test
     void afterATimeoutLaterRequestsDoNotWaitUntilThereWasALeader() throws NodeStartException {
         partition.leaderId = NO_LEADER;

@@ -70,7 +70,7 @@ class ManyPartitionsTest {
         written.merge(partition, 1, Integer::sum);
     }
 
-    /** @return how many of each partition */
+    /** @return the number of records read from each partition */
     private static Map<Integer, Integer> read(KafkaConsumer<byte[], byte[]> consumer, int count) {
         Map<Integer, Integer> read = new HashMap<>();
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
@@ -87,7 +87,7 @@ class ManyPartitionsTest {
                 Map.of(
                         "bootstrap.servers",
                         listener.address().toString(),
-                        // In this node no time passes.
+                        // Time does not advance in a MemoryNode, so a long poll would never expire.
                         "fetch.max.wait.ms",
                         0),
                 new ByteArrayDeserializer(),

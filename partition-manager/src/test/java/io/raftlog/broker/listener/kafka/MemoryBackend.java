@@ -38,7 +38,7 @@ final class MemoryBackend {
                 new Api(Authorizer.ALLOW_ALL, node.gate, NodeMeter.NONE));
     }
 
-    /** It has no coordinators for groups and transactions. */
+    /** Creates a backend without coordinators for groups and transactions. */
     @SuppressWarnings("NullAway")
     static KafkaBackend of(MemoryNode node, Liveness liveness, Supplier<NodeAddress> address, Api api)
             throws NodeStartException {
@@ -63,7 +63,7 @@ final class MemoryBackend {
                 Runnable::run);
     }
 
-    /** Has a heartbeat of another node, which responds to no request. */
+    /** Returns a {@link Liveness} that has received a heartbeat from another node. That node responds to no request. */
     static Liveness livenessOf(int other) {
         return livenessOf(other, new NoLinks());
     }

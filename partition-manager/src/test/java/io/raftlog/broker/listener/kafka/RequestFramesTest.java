@@ -65,7 +65,7 @@ class RequestFramesTest {
             return received == requests.size();
         }
 
-        /** Sends some more if the node reads, and takes what has arrived. */
+        /** Sends more bytes if the node is reading, and collects the requests that are complete. */
         void step(Random random, Queue<Frame> handled) {
             channel.runPendingTasks();
             channel.config()

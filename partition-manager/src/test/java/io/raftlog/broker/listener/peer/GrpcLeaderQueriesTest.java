@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 /** Queries to the leaders of partitions that this node does not lead. */
 class GrpcLeaderQueriesTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
-    /** With gRPC's own backoff between attempts these would take several minutes. */
+    /** With gRPC's own reconnect backoff, this many attempts would take several minutes. */
     private static final int CONNECTION_ATTEMPTS = 12;
 
     private final MemoryNode node = new MemoryNode();
@@ -85,7 +85,7 @@ class GrpcLeaderQueriesTest {
         return node.metadata.image().node(nodeId).orElseThrow().clientAddress();
     }
 
-    /** Until the socket is closed. */
+    /** Accepts, closes and counts connections until the server socket is closed. */
     private static void refuse(ServerSocket socket, AtomicInteger attempts) {
         try {
             while (true) {

@@ -26,8 +26,9 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * One backup of a running cluster. Offsets of groups are read first, and then each partition up to its end at that time. So
- * no group is ahead of the records, and everything that was acknowledged before the backup began is in it.
+ * One backup of a running cluster. The groups' committed offsets are read first, and then each partition is copied up
+ * to its current end. So no committed offset is ahead of the copied records, and the backup contains every record that
+ * was acknowledged before it began.
  *
  * <p>Confined to one thread, except that partitions are copied in parallel.
  */
@@ -68,9 +69,9 @@ public final class Backup {
     }
 
     /**
-     * Makes a backup in a new folder below this one. If it fails, the next backup resumes it.
+     * Makes a backup in a new subfolder of {@code folder}. If the backup fails, the next backup resumes it.
      *
-     * @param topics their names; empty for all
+     * @param topics the names of the topics to back up; empty for all topics
      */
     public static Result of(RaftlogClient client, Path folder, Set<String> topics, Listener listener) throws Exception {
         try (BackupFolder backups = BackupFolder.open(folder)) {

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * The folder with the backups of a cluster. Each is in a folder of its own, named after the time when it began, and is
  * complete without the others. Files that several backups have in common are hard links, and take their space once.
  *
- * <p>Only one process at a time can open it for writing.
+ * <p>Only one process at a time can open the folder for writing.
  */
 final class BackupFolder implements AutoCloseable {
     private static final DateTimeFormatter NAME_FORMAT =
@@ -40,10 +40,13 @@ final class BackupFolder implements AutoCloseable {
 
     private static final String TOPICS = "topics";
 
-    /** Smaller files are copied again, or frequent backups would leave very many. */
+    /**
+     * The minimum size of a file that is linked from an earlier backup. Smaller files are copied again, because
+     * frequent backups would otherwise accumulate many small files.
+     */
     private static final long MIN_LINK_BYTES = 16 << 20;
 
-    /** A folder with a manifest. If it was interrupted, the manifest names what was finished by then. */
+    /** An earlier backup. If that backup was interrupted, its manifest lists only the finished files. */
     private record Previous(Path folder, Manifest manifest) {}
 
     private final Path folder;
@@ -56,7 +59,7 @@ final class BackupFolder implements AutoCloseable {
         this.previous = previous;
     }
 
-    /** Opens it for a new backup, and creates it if necessary. */
+    /** Opens and locks the folder for a new backup. Creates the folder if necessary. */
     static BackupFolder open(Path folder) throws IOException {
         Files.createDirectories(folder);
         FileChannel file =
@@ -84,7 +87,7 @@ final class BackupFolder implements AutoCloseable {
         }
     }
 
-    /** Deletes what interrupted backups did not finish: it is of no use, and may have filled the disk. */
+    /** Deletes the unfinished files of interrupted backups. They are of no use, and may have filled the disk. */
     private static void removeUnfinished(Path folder) throws IOException {
         try (Stream<Path> entries = Files.list(folder)) {
             for (Path backup : entries.filter(BackupFolder::isIncomplete).toList()) {
@@ -146,7 +149,7 @@ final class BackupFolder implements AutoCloseable {
         return INCOMPLETE_NAME.matcher(String.valueOf(backup.getFileName())).matches();
     }
 
-    /** The backup in a folder, or the newest one of the backups in it. */
+    /** Returns {@code folder} if it is a complete backup itself, or else the newest complete backup in it. */
     static Path find(Path folder) throws IOException {
         if (Files.exists(folder.resolve(Manifest.NAME)) && !isIncomplete(folder)) {
             return folder;
@@ -161,7 +164,7 @@ final class BackupFolder implements AutoCloseable {
                         "there is no complete backup in " + folder, "make one:  raftlog backup --to " + folder));
     }
 
-    /** Creates the folder of a new backup. It has another name until it is complete. */
+    /** Creates the folder of a new backup. Its name ends in {@code .incomplete} until the backup is complete. */
     Path begin(Instant now) throws IOException {
         return Files.createDirectory(folder.resolve(NAME_FORMAT.format(now) + INCOMPLETE));
     }
@@ -202,7 +205,7 @@ final class BackupFolder implements AutoCloseable {
         return List.of();
     }
 
-    /** False if the file system has no hard links, or a file is gone. */
+    /** Hard-links the files. Returns false if the file system has no hard links, or if a file is gone. */
     private static boolean tryLink(List<RecordFile> files, Path from, Path into) throws IOException {
         try {
             for (RecordFile file : files) {

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  *
  * <p>Immutable.
  *
- * @param format of the manifest and the files; {@value #FORMAT}
+ * @param format the format version of the manifest and the record files, currently {@value #FORMAT}
  * @param begun the start time; every record acknowledged before it is in the backup
  * @param groupConfigs the settings of groups, by group id; absent from old backups
  */
@@ -42,9 +42,9 @@ public record Manifest(
     }
 
     /**
-     * @param compacted whether records may have been removed from it
+     * @param compacted whether compaction may have removed records from the topic
      * @param configs the values set for this topic
-     * @param partitions by number
+     * @param partitions the partitions, ordered by number
      */
     public record Topic(
             String name,
@@ -78,7 +78,7 @@ public record Manifest(
     /**
      * @param first the first offset kept
      * @param end the offset after the last record
-     * @param files in the order of their offsets
+     * @param files the record files, in the order of their offsets
      */
     public record Partition(int partition, long first, long end, List<RecordFile> files) {
         public Partition {
@@ -96,7 +96,10 @@ public record Manifest(
     /** @param metadata the metadata that was committed with the offset */
     public record GroupOffset(String topic, int partition, long offset, String metadata) {}
 
-    /** Only these topics, with the offsets in them and the settings of the groups that have such offsets. */
+    /**
+     * A copy with only these topics, the offsets committed in them, and the settings of the groups that have such
+     * offsets.
+     */
     Manifest only(Set<String> names) {
         List<Group> selectedGroups = groups.stream()
                 .map(group -> new Group(
@@ -117,7 +120,7 @@ public record Manifest(
                 configs);
     }
 
-    /** Throws a failure that names the file if it cannot be used. */
+    /** Reads a backup's manifest. If the file is damaged or has another format, the exception names the file. */
     static Manifest read(Path backup) throws IOException {
         Path file = backup.resolve(NAME);
         Manifest manifest;

@@ -17,7 +17,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the records of one partition into files, at least up to its end when this begins.
+ * Copies the records of one partition into files, at least up to the end offset at the start of the copy.
  *
  * <p>Confined to one thread.
  */
@@ -35,10 +35,13 @@ final class PartitionCopy {
 
     private static final long MAX_FILE_BYTES = 1 << 30;
 
-    /** An empty read takes half a second. */
+    /** Each empty read takes half a second, so the warning comes after five seconds. */
     private static final int EMPTY_READS_BEFORE_WARNING = 10;
 
-    /** Limits how often the copy of a compacted partition moves its end offset: producers may outrun it. */
+    /**
+     * Limits how often the copy of a compacted partition is extended to the current end offset, because producers may
+     * write faster than the copy reads.
+     */
     private static final int MAX_EXTENSIONS = 8;
 
     private final Copies copies;
@@ -89,8 +92,8 @@ final class PartitionCopy {
     }
 
     /**
-     * @return whether compaction may have removed an unread record in favour of one beyond {@code end}. This needs
-     *     more than one read, and shows as a gap in the offsets
+     * @return whether compaction may have removed an unread record in favour of a newer record beyond {@code end}. That
+     *     is possible only if the copy took several reads and found a gap in the offsets
      */
     private boolean copyTo(long end) throws Exception {
         long missingBefore = next - records;
@@ -117,7 +120,7 @@ final class PartitionCopy {
             if (logStartOffset <= next) {
                 throw e;
             }
-            // Deleted by retention meanwhile.
+            // Retention has deleted the records at this offset since the copy began.
             next = logStartOffset;
             return ByteBuffer.allocate(0);
         }

@@ -17,7 +17,8 @@ import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 
 /**
- * Writes the records of one partition to a new one, at the same offsets. Empty batches take the offsets in between.
+ * Writes the records of one backed-up partition to a new partition, at their original offsets. Gaps in the offsets are
+ * filled with empty batches.
  *
  * <p>Confined to one thread.
  */
@@ -38,7 +39,7 @@ final class PartitionRestore {
     private long next;
 
     /**
-     * @param producerId never used for this partition
+     * @param producerId a producer id that was never used for this partition
      * @param onWritten called with the number of bytes of each append
      */
     PartitionRestore(
@@ -51,7 +52,7 @@ final class PartitionRestore {
     }
 
     /**
-     * Continues at the partition's end, if an interrupted restore has written to it.
+     * Restores the partition. If an interrupted restore has written to it, continues at its end offset.
      *
      * @param shouldSkip decides whether an invalid batch is skipped, which leaves its offsets empty. If not, the
      *     partition ends before the batch, so that a later restore can still skip it

@@ -21,10 +21,10 @@ import java.util.zip.CheckedInputStream;
  *
  * <p>Immutable.
  *
- * @param first offset of the first batch, from which the file has its name
+ * @param first the base offset of the first batch, which is also the name of the file
  * @param end offset after the last batch
- * @param newest largest timestamp
- * @param crc32c of the whole file
+ * @param newest the largest timestamp in the file
+ * @param crc32c the checksum of the whole file
  */
 public record RecordFile(long first, long end, long records, long bytes, long newest, long crc32c) {
     /** The base offset and the length field, which the length of a batch does not include. */

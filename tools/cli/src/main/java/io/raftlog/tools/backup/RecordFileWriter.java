@@ -56,7 +56,7 @@ final class RecordFileWriter implements AutoCloseable {
         return new RecordFile(first, end, records, bytes, newest, crc.getValue());
     }
 
-    /** Closes and deletes an unfinished file. The disk may be full because of it. */
+    /** Closes and deletes an unfinished file, which may have filled the disk. */
     void discard() throws IOException {
         close();
         Files.delete(path);

@@ -40,7 +40,7 @@ final class Refusals {
         }
     }
 
-    /** Like {@link #attempt}. */
+    /** Like {@link #attempt}, for a step without a result. */
     void run(String part, Step step) throws Exception {
         attempt(part, () -> {
             step.run();
@@ -48,7 +48,7 @@ final class Refusals {
         });
     }
 
-    /** @param description from {@link RecordFile#invalid} */
+    /** @param description the result of {@link RecordFile#invalid} */
     void addInvalidBatch(String description) {
         add(description, "restore --skip-invalid-batches leaves the offsets of invalid batches empty");
     }

@@ -46,12 +46,12 @@ import java.util.stream.Collectors;
  */
 public final class Restore {
     /**
-     * @param topics their names; empty for all
+     * @param topics the names of the topics to restore; empty for all topics
      * @param replicas the replication factor; 0 for the original one, limited by the number of nodes
-     * @param configs set for each topic in place of its own
+     * @param configs settings that override those in the backup, for every topic
      * @param resume whether topics may exist, because an interrupted restore created them
-     * @param renames the names on the cluster, by those in the backup
-     * @param skipInvalidBatches whether the offsets of an invalid batch stay empty
+     * @param renames maps a topic's name in the backup to its name on the cluster
+     * @param skipInvalidBatches whether an invalid batch is skipped, which leaves its offsets empty
      */
     public record Options(
             Set<String> topics,
@@ -60,15 +60,15 @@ public final class Restore {
             boolean resume,
             Map<String, String> renames,
             boolean skipInvalidBatches) {
-        /** The whole backup, as it is. */
+        /** Restores the whole backup unchanged. */
         public static final Options DEFAULT = new Options(Set.of(), 0, Map.of(), false, Map.of(), false);
     }
 
     /**
      * How a topic will be restored.
      *
-     * @param name on the cluster
-     * @param retention how long it keeps records; zero if unlimited
+     * @param name the topic's name on the cluster
+     * @param retention how long the topic keeps records; zero if unlimited
      * @param expiredBytes the size of the files whose records are all past the retention
      */
     public record TopicPlan(Topic topic, String name, int replicas, Duration retention, long expiredBytes) {}
@@ -122,7 +122,10 @@ public final class Restore {
         return manifest;
     }
 
-    /** The topics that would be restored; {@link #requireNoRefusals} names the others. Changes nothing. */
+    /**
+     * Returns the topics that would be restored, and changes nothing. {@link #requireNoRefusals} reports the topics
+     * that the cluster refuses.
+     */
     public List<TopicPlan> plan() throws Exception {
         requireFiles();
         ClusterDescription cluster = Workers.await(client.admin().describeCluster());
@@ -154,7 +157,7 @@ public final class Restore {
         refusals.throwIfAny("the cluster refuses a part of the backup", "--apply restores the rest");
     }
 
-    /** Empty if the cluster refuses the topic. */
+    /** Creates the topic, or only validates it in a dry run. Returns empty if the cluster refuses the topic. */
     private Optional<io.raftlog.client.admin.Topic> create(Topic topic, int replicas, ChangeMode mode)
             throws Exception {
         var created = refusals.attempt(
@@ -296,7 +299,10 @@ public final class Restore {
                 "remove the cause, and complete the restore with --continue");
     }
 
-    /** A group that has settings on the cluster keeps them: they are newer, or replace ones that were refused. */
+    /**
+     * Restores the settings of groups. A group that already has settings on the cluster keeps them, because they are
+     * newer, or were set in place of settings that the cluster refused.
+     */
     private void setGroupConfigs() throws Exception {
         Copies copies = client.admin().copies();
         Map<String, Map<String, String>> missing = new TreeMap<>(manifest.groupConfigs());

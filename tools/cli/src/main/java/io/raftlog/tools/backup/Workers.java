@@ -21,7 +21,10 @@ final class Workers {
 
     private Workers() {}
 
-    /** Returns when all are done. Throws the first failure, once the others were interrupted and have ended. */
+    /**
+     * Runs the tasks and returns when all are done. If one fails, interrupts the others, waits for them, and throws the
+     * failure.
+     */
     static void run(List<Callable<Void>> tasks) throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(THREADS, DaemonThreads.numbered("raftlog-backup"));
         try {

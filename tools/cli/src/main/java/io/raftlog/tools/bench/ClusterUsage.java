@@ -15,7 +15,7 @@ import java.util.TreeMap;
  *
  * <p>Immutable.
  *
- * @param writtenPerByte bytes written by all nodes together, for each byte of the load
+ * @param writtenPerByte the write amplification: the bytes that all nodes together wrote per byte of the load
  */
 public record ClusterUsage(double cpuSeconds, long writtenBytes, double writtenPerByte, List<Node> nodes) {
     public ClusterUsage {
@@ -42,7 +42,7 @@ public record ClusterUsage(double cpuSeconds, long writtenBytes, double writtenP
             }
         }
 
-        /** Empty if no node runs on this machine. */
+        /** The usage since this snapshot; empty if no node runs on this machine. */
         public Optional<ClusterUsage> until(long loadBytes) {
             List<Node> nodes = new ArrayList<>();
             usages.forEach((id, before) -> {

@@ -32,7 +32,7 @@ public final class ConsumeBench {
     /**
      * The result of reading.
      *
-     * @param bytes of keys and values
+     * @param bytes the total size of the keys and values
      * @param firstRecordMs the time until the first record arrived
      */
     public record Result(
@@ -45,7 +45,7 @@ public final class ConsumeBench {
             double clientCpuSeconds,
             Optional<ClusterUsage> nodes) {}
 
-    /** Ends after {@code maxRecords} records, or at the end offsets as of the start. */
+    /** Reads until it has {@code maxRecords} records, or reaches the end offsets that it fetched at the start. */
     public Result run(long maxRecords, LongConsumer progress) {
         List<TopicPartition> partitions = topic.partitions().stream()
                 .map(partition -> new TopicPartition(topic.name(), partition.partition()))

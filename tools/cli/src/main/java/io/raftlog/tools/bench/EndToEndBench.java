@@ -45,7 +45,8 @@ public final class EndToEndBench {
     }
 
     /**
-     * @param latencyMs from when a record is due until a consumer has it; {@code latencies} is the full distribution
+     * @param latencyMs the time from when a record is due until a consumer has it; {@code latencies} is the full
+     *     distribution
      */
     public record Result(
             long records,
@@ -87,7 +88,8 @@ public final class EndToEndBench {
         Pacer pacer = Pacer.ofRate(load.rate(), startNanos);
         for (long i = 0; i < load.warmUp() + load.records(); i++) {
             long due = pacer.awaitTurn(i);
-            // Both times come from this process, so its own clock is enough.
+            // This process takes both the due time and the time of arrival, so System.nanoTime() can measure the
+            // latency.
             producer.send(ProducerRecord.of(load.topic(), payload.key(i), payload.markedValue(i, runId, due)))
                     .whenComplete((metadata, failure) -> firstFailure.compareAndSet(null, failure));
         }

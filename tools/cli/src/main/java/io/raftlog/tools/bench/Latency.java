@@ -10,7 +10,7 @@ import org.HdrHistogram.Histogram;
  */
 public record Latency(
         double mean, double p50, double p90, double p95, double p99, double p999, double p9999, double max) {
-    /** Three significant digits, up to ten minutes. */
+    /** Creates a histogram for latencies of up to ten minutes, with three significant digits. */
     public static Histogram newHistogram() {
         Histogram histogram = new Histogram(TimeUnit.MINUTES.toNanos(10), 3);
         histogram.setAutoResize(true);
@@ -29,7 +29,7 @@ public record Latency(
                 millis(nanos.getMaxValue()));
     }
 
-    /** With microsecond precision. */
+    /** Converts nanoseconds to milliseconds, rounded to whole microseconds. */
     private static double millis(long nanos) {
         return Math.round(nanos / 1e3) / 1e3;
     }

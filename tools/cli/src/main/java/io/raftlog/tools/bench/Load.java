@@ -9,7 +9,7 @@ import java.time.Duration;
  * <p>Immutable.
  *
  * @param records the number of measured records, without the warm-up
- * @param size of each value in bytes; values are incompressible
+ * @param size the size of each value in bytes; values are incompressible
  * @param rate records per second over all producers, kept even if acknowledgements are late; 0: as fast as they are
  *     accepted
  * @param keys the number of different keys; 0: none
@@ -28,7 +28,7 @@ public record Load(
         int keys,
         long warmUp,
         long seed) {
-    /** Room for the time that {@link EndToEndBench} puts into a value. */
+    /** The minimum value size: {@link EndToEndBench} puts a run id and the due time into each value. */
     static final int MIN_SIZE = 16;
 
     public Load {

@@ -12,7 +12,7 @@ import java.util.Optional;
  * <p>Immutable.
  *
  * @param writtenBytes bytes sent to the disk
- * @param residentBytes current memory
+ * @param residentBytes the current resident set size
  */
 public record ProcessUsage(double cpuSeconds, long writtenBytes, long residentBytes) {
     /** The unit of times in {@code /proc}, the same on every Linux. */
@@ -21,7 +21,7 @@ public record ProcessUsage(double cpuSeconds, long writtenBytes, long residentBy
     private static final int USER_TIME = 14;
     private static final int SYSTEM_TIME = 15;
 
-    /** Empty if there is no such process, no {@code /proc}, or no permission. */
+    /** Reads the usage of a process; empty if there is no such process, no {@code /proc}, or no permission. */
     public static Optional<ProcessUsage> of(long pid) {
         Path folder = Path.of("/proc", Long.toString(pid));
         try {
@@ -34,14 +34,14 @@ public record ProcessUsage(double cpuSeconds, long writtenBytes, long residentBy
         }
     }
 
-    /** The difference to an earlier state; memory is the current one. */
+    /** The CPU time and the written bytes since an earlier snapshot, with the current resident set size. */
     ProcessUsage since(ProcessUsage earlier) {
         return new ProcessUsage(cpuSeconds - earlier.cpuSeconds, writtenBytes - earlier.writtenBytes, residentBytes);
     }
 
     static double cpuSeconds(String stat) {
-        // The second field is the program's name in parentheses and may hold spaces; what follows
-        // begins with the third.
+        // The second field is the program's name in parentheses and may contain spaces. So only the text after the name
+        // is split, and the array begins with the third field.
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
         return (Long.parseLong(fields[USER_TIME - 3]) + Long.parseLong(fields[SYSTEM_TIME - 3])) / TICKS_PER_SECOND;
     }

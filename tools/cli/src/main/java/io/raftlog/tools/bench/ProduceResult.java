@@ -8,10 +8,10 @@ import org.HdrHistogram.Histogram;
  * The result of writing a load.
  *
  * @param records the number of acknowledged records
- * @param failure of the first record that was not acknowledged; empty if all were
- * @param megabytesPerSecond values only; a megabyte is 10^6 bytes
- * @param latencyMs from when a record is due to its acknowledgement
- * @param nodes empty if the cluster runs on other machines
+ * @param failure the error of the first record that was not acknowledged; empty if all were
+ * @param megabytesPerSecond the throughput, counting only values; a megabyte is 10^6 bytes
+ * @param latencyMs the time from when a record is due to its acknowledgement
+ * @param nodes the resources that the nodes used; empty if the cluster runs on other machines
  */
 public record ProduceResult(
         long records,

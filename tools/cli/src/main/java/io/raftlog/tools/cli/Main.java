@@ -53,7 +53,10 @@ public final class Main {
         }
     }
 
-    /** Java replaces bytes that are invalid in the locale's encoding by U+FFFD. Two keys could silently become one. */
+    /**
+     * Refuses arguments that Java could not decode. Java replaces bytes that are invalid in the locale's encoding by
+     * U+FFFD, so two different keys could silently become equal.
+     */
     private static void requireDecodable(Stdio stdio, String... arguments) {
         Stream<String> settings = stdio.environment().entrySet().stream()
                 .filter(each -> each.getKey().startsWith("RAFTLOG_"))
@@ -79,7 +82,7 @@ public final class Main {
     private static CommandLine commandLine(RaftlogCommand root) {
         Stdio stdio = root.stdio();
         CommandLine line = new CommandLine(root);
-        // First, because a setting reaches only the subcommands that exist already.
+        // Subcommands are added first, because picocli applies a setting only to the subcommands that exist already.
         RaftlogCommand.subcommands().forEach(line::addSubcommand);
         line.setCaseInsensitiveEnumValuesAllowed(true)
                 // An id, a key or a position may begin with @.

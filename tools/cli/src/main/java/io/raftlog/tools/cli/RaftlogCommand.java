@@ -27,7 +27,7 @@ import java.util.ServiceLoader;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code raftlog}: nouns, then verbs. */
+/** The root command. Its subcommands are nouns followed by verbs, as in {@code raftlog topic create}. */
 @Command(
         name = "raftlog",
         description =
@@ -80,7 +80,10 @@ final class RaftlogCommand implements Subcommand.Root {
         return commands;
     }
 
-    /** The command of this name from {@code lib/verify}. Empty in a node, which does not have it on its class path. */
+    /**
+     * Loads the command of this name from {@code lib/verify}. Returns none in a node process, whose class path lacks
+     * that folder.
+     */
     private static List<Class<?>> provided(String name) {
         return ServiceLoader.load(Subcommand.class).stream()
                 .<Class<?>>map(ServiceLoader.Provider::type)

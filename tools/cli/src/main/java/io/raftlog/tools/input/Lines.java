@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one thread.
  */
 public final class Lines implements Closeable {
-    /** Far above any record limit; keeps a file without line feeds from filling the memory. */
+    /** The limit is far above any record size limit. It keeps a file without line feeds from filling the memory. */
     static final int MAX_LINE_BYTES = 64 * 1024 * 1024;
 
     private static final int BUFFER_BYTES = 128 * 1024;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which files a backup takes over from earlier ones, and what remains of these. */
+/** Tests which files a backup links from earlier backups, and which files of the earlier backups remain. */
 class BackupFolderTest {
     private static final Instant NOON = Instant.parse("2026-01-31T12:00:00Z");
     private static final UUID ID = UUID.randomUUID();
@@ -121,7 +121,7 @@ class BackupFolderTest {
         BackupFolder.open(folder).close();
     }
 
-    /** What a new backup links, as files with the content of the old ones. */
+    /** Returns the files that a new backup links, after checking that exactly these files were created. */
     private List<RecordFile> linked(Topic topic, long first) throws IOException {
         Path into = Files.createTempDirectory(directory, "into");
         try (BackupFolder backups = BackupFolder.open(folder)) {

@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Copies of a partition with five keys that is compacted after each write. A read returns one record. */
+/** Tests copying a partition that has five keys and is compacted after each write. A read returns one record. */
 class PartitionCopyTest implements Backup.Listener {
     @TempDir
     private Path folder;

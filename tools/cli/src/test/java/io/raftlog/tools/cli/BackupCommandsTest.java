@@ -242,7 +242,7 @@ class BackupCommandsTest {
                 .value();
     }
 
-    /** All checksums stay right, as if a producer had sent the batch like this. */
+    /** Marks an uncompressed batch as gzip. All checksums stay valid, as if a producer had sent the batch like this. */
     private static void claimGzipInSecondOfThreeBatches(Path file, Path manifest) throws IOException {
         int crcAt = 17;
         int attributesAt = 21;

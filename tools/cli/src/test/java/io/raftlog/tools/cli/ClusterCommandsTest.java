@@ -147,7 +147,7 @@ class ClusterCommandsTest {
         return reading.stdout();
     }
 
-    /** What a copy may differ in: the topic's name, and the leader's epoch. */
+    /** Removes the fields in which a copy may differ: the topic name and the leader epoch. */
     private static List<String> withoutTopicAndEpoch(String records) {
         return records.lines()
                 .map(line -> line.replaceAll("\"(topic\":\"[a-z]+\"|leaderEpoch\":\\d+),", ""))

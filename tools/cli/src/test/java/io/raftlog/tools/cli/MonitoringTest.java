@@ -156,7 +156,8 @@ class MonitoringTest {
             }
             for (JsonNode rule :
                     new ObjectMapper(new YAMLFactory()).readTree(alerts()).at("/groups/0/rules")) {
-                // A false condition has an empty result. With "bool" it is 0, if there is something to compare.
+                // A false PromQL comparison has an empty result. With "bool" it yields 0, provided that its metrics
+                // exist.
                 prometheus.awaitNumber(rule.get("expr").asText().replaceAll(" (==|<|>) ", " $1 bool "));
             }
             prometheus.awaitNumber(

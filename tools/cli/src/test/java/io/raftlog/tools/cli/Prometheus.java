@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Assumptions;
 /** A real Prometheus that scrapes every second. */
 final class Prometheus implements AutoCloseable {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
-    /** Kept between runs of the tests. */
+    /** The download folder, which is kept between test runs. */
     private static final Path PROGRAMS = Path.of("target", "prometheus").toAbsolutePath();
 
     private final HttpClient http = HttpClient.newHttpClient();

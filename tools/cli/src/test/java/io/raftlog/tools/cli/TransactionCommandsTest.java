@@ -143,7 +143,8 @@ class TransactionCommandsTest {
         assertThat(bench.stdout())
                 .containsPattern("30 committed · \\d+ transactions/s · p50 ")
                 .containsPattern("commits of another group · alone p50 .*\n  beside the transactions · p50 ");
-        // Three records in each, and three transactions to warm up. A commit returns before its markers are written.
+        // Each transaction has three records, and three more transactions warm up. The check waits, because a commit
+        // returns before its markers are written.
         await().atMost(DEADLINE)
                 .untilAsserted(() -> assertThat(
                                 print("consume", "bench-6", "-e", "-o", "jsonl").lines())

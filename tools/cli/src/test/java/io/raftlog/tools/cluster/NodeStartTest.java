@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts of real nodes that go wrong. In this module, because a node runs the {@code raftlog} command. */
+/** Tests failing starts of real nodes. The test is in this module because a node runs the {@code raftlog} command. */
 class NodeStartTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final int CONTESTED_PORT = 21_200;

@@ -14,7 +14,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** Damaged input of commands. */
+/** Tests the parsers of command input with damaged input. */
 class HostileLinesProperties {
     @Property
     void aFieldIsFoundOrTheLineRefused(@ForAll("jsonLines") byte[] line) {

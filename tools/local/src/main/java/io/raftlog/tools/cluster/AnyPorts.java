@@ -10,14 +10,14 @@ import java.util.function.IntSupplier;
  */
 public final class AnyPorts {
     private static final int MAX_ATTEMPTS = 3;
-    /** Below the ephemeral port range, and above the ports that users usually choose. */
+    /** The port range lies below the ephemeral ports, and above the ports that users usually choose. */
     private static final int MIN_PORT = 24_000;
 
     private static final int MAX_PORT = 31_000;
 
     private AnyPorts() {}
 
-    /** Creates and starts a cluster. After a port conflict it must clean up itself. */
+    /** Creates and starts a cluster. After a port conflict, the implementation must clean up what it created. */
     public interface Start<T> {
         /** @param firstPort where the search for free ports begins */
         T from(int firstPort) throws IOException;

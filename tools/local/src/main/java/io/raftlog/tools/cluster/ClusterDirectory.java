@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterDirectory {
     private static final String STATE_FILE = "cluster.json";
-    /** The entry of a node takes a few hundred bytes. */
+    /** The maximum size of the state file. The entry of a node takes only a few hundred bytes. */
     private static final int MAX_STATE_BYTES = 1 << 20;
 
     private static final String LOCK_FILE = "cluster.lock";
@@ -67,7 +67,7 @@ final class ClusterDirectory {
         return node(id).resolve("logs");
     }
 
-    /** Empty if there is no cluster here. */
+    /** Reads the state file; empty if there is no cluster in this directory. */
     Optional<ClusterState> read() {
         Path file = root.resolve(STATE_FILE);
         try (InputStream in = Files.newInputStream(file)) {
@@ -100,13 +100,13 @@ final class ClusterDirectory {
         }
     }
 
-    /** Throws if there is no cluster here. */
+    /** Reads the state file. Throws if there is no cluster in this directory. */
     ClusterState state() {
         return read().orElseThrow(() -> new LocalClusterException(
                 ErrorCode.NOT_FOUND, "there is no local cluster in " + root, "create one:  raftlog local start"));
     }
 
-    /** Throws if the cluster has no such node. */
+    /** Reads the state of one node. Throws if the cluster has no such node. */
     ClusterState.Member member(int id) {
         ClusterState state = state();
         return state.node(id)

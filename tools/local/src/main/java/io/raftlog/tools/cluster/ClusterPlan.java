@@ -9,15 +9,16 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
 /**
- * Assigns ids and ports to the nodes of a local cluster. Ports are free at that moment, and increase with the ids.
+ * Assigns ids and ports to the nodes of a local cluster. The ports are free when they are chosen, and increase with the
+ * node ids.
  */
 final class ClusterPlan {
     static final int MAX_NODES = 5;
 
     private static final int RAFT_PORT_OFFSET = 100;
-    /** Subtracted, so that the default first port, 9401, gives Kafka's default, 9092. */
+    /** This offset is subtracted from the first port, so that the default 9401 gives Kafka's default port 9092. */
     private static final int KAFKA_PORT_OFFSET = 309;
-    /** Gives 9480 for the default first port. */
+    /** This offset is added to the first port, so that the default 9401 gives 9480. */
     private static final int HTTP_PORT_OFFSET = 79;
 
     private ClusterPlan() {}
@@ -49,7 +50,7 @@ final class ClusterPlan {
     /** The same nodes on other ports, all of them free. */
     static ClusterState moved(ClusterState cluster, int firstPort) {
         int count = cluster.nodes().size();
-        // A known Raft port is routed to its node, so another node must not use it.
+        // Connections to a node's advertised Raft port are routed to that node, so no other node may use the port.
         Set<Integer> known =
                 cluster.nodes().stream().map(ClusterState.Member::knownRaftPort).collect(Collectors.toSet());
         List<Integer> ports = FreePorts.find(firstPort, 3 * count).stream()

@@ -28,9 +28,9 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
      *
      * @param process the last process that was started, which may have ended
      * @param knownRaftPort the advertised Raft port, which is that of the first start
-     * @param joined whether it was added to the cluster later
+     * @param joined whether the node was added after the cluster was created
      * @param config configuration keys of this node only; they override the cluster's
-     * @param place where it runs
+     * @param place the host address and network namespace of the node
      * @param program the distribution that the node runs; empty for the build that starts it
      */
     record Member(
@@ -46,7 +46,7 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
             NodePlace place,
             Optional<String> program) {
         Member {
-            // The file may have been edited by hand, and its ports and pids are acted on.
+            // Validate, because the file may have been edited by hand, and commands bind its ports and signal its pids.
             if (id < 1) {
                 throw new IllegalArgumentException("node " + id + ": node ids start at 1");
             }

@@ -8,7 +8,7 @@ import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds free loopback ports from a first one upwards, so that they are usually the same. */
+/** Finds free loopback ports by counting up from a first port, so that a cluster usually gets the same ports. */
 final class FreePorts {
     private static final int MAX_PORT = 65_535;
 

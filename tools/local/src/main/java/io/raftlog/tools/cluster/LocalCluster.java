@@ -32,7 +32,7 @@ public final class LocalCluster implements AutoCloseable {
      *
      * @param firstPort where the search for free ports begins
      * @param config configuration keys of all nodes
-     * @param places by node id, for nodes that do not run on the loopback interface
+     * @param places the places of the nodes that do not run on the loopback interface, by node id
      */
     public record Layout(int nodes, int firstPort, Map<String, String> config, Map<Integer, NodePlace> places) {
         public static final Layout DEFAULT = new Layout(3, 9401, Map.of(), Map.of());
@@ -217,7 +217,7 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** Whether a node runs the version that runs this code. */
+    /** Whether the node runs this build of raftlog, rather than another distribution. */
     public boolean runsThisVersion(int id) {
         return directory.member(id).program().isEmpty();
     }

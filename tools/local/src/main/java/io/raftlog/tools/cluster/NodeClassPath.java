@@ -20,7 +20,7 @@ public final class NodeClassPath {
 
     private NodeClassPath() {}
 
-    /** For the build that runs this code. Outside a distribution, as in an IDE, it is the class path of this JVM. */
+    /** The class path for a node of this build. Outside a distribution, as in an IDE, it is this JVM's class path. */
     public static String ofThisBuild() {
         Path location = codeLocation();
         if (!Files.isRegularFile(location)) {
@@ -32,7 +32,10 @@ public final class NodeClassPath {
         return mainJar(lib).orElseGet(() -> System.getProperty("java.class.path"));
     }
 
-    /** For an unpacked distribution. Throws {@link LocalClusterException} if the directory is none. */
+    /**
+     * The class path for an unpacked distribution. Throws {@link LocalClusterException} if the directory is not a
+     * distribution.
+     */
     static String of(Path distribution) {
         return mainJar(distribution.resolve("lib"))
                 .orElseThrow(() -> new LocalClusterException(

@@ -8,8 +8,9 @@ import java.util.Optional;
  *
  * <p>Immutable.
  *
- * @param host the address at which it listens
- * @param networkNamespace the namespace of its process, as {@code ip netns} names it; empty for the machine's own
+ * @param host the address at which the node listens
+ * @param networkNamespace the namespace of the node's process, as {@code ip netns} names it; empty for the machine's
+ *     own network
  */
 public record NodePlace(String host, Optional<String> networkNamespace) {
     /** The machine's own network, on the loopback interface. */
@@ -29,8 +30,8 @@ public record NodePlace(String host, Optional<String> networkNamespace) {
     }
 
     /**
-     * The command that starts the node in its namespace. Not {@code ip netns exec}, which also creates a mount
-     * namespace: a disk that is unmounted would stay mounted there.
+     * The command prefix that starts the node in its namespace. {@code ip netns exec} is not used because it also
+     * creates a mount namespace, in which a disk would stay mounted after it is unmounted outside.
      */
     List<String> launcher() {
         return networkNamespace

@@ -39,7 +39,7 @@ final class NodeProcess {
         }
         config.setProperty("kafka.listen", node.kafkaAddress().toString());
         config.setProperty("http.listen", node.httpAddress().toString());
-        // The quick starts of Kafka's clients rely on this.
+        // The quick start guides of Kafka's clients rely on automatic topic creation.
         config.setProperty("auto.create.topics.enable", "true");
         cluster.config().forEach(config::setProperty);
         node.config().forEach(config::setProperty);
@@ -126,7 +126,7 @@ final class NodeProcess {
                 .collect(Collectors.joining(","));
     }
 
-    /** Three replicas if there are enough nodes. */
+    /** Returns 3 if there are enough nodes, and otherwise 1. */
     private static int replicationFactor(ClusterState cluster) {
         return cluster.nodes().size() >= 3 ? 3 : 1;
     }

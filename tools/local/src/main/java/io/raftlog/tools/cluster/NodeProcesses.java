@@ -41,7 +41,7 @@ record NodeProcesses(ClusterDirectory directory) {
                 ClusterState.Member node = directory
                         .member(id)
                         .withProcess(Optional.of(NodeProcess.start(directory, directory.member(id))));
-                // Recorded here first, so that it is stopped even if the state file cannot be written.
+                // Add the node to the list first, so that it is stopped even if the state file cannot be written.
                 started.add(node);
                 directory.write(directory.state().with(node));
             }
@@ -103,7 +103,7 @@ record NodeProcesses(ClusterDirectory directory) {
     /** The ports of these stopped nodes that other processes use. */
     static List<Integer> portsInUse(List<ClusterState.Member> nodes) {
         return nodes.stream()
-                // In a network namespace of its own, no other process can take its port.
+                // No other process can take the ports of a node that has its own network namespace.
                 .filter(node -> node.place().networkNamespace().isEmpty())
                 .flatMap(node -> node.ports().boxed())
                 .filter(port -> !FreePorts.isFree(port))
@@ -131,7 +131,7 @@ record NodeProcesses(ClusterDirectory directory) {
         if (state != NodeState.STOPPED) {
             return Optional.empty();
         }
-        // If the node was killed or stopped since, the note is about an earlier process.
+        // Only a note of the node's last process counts. Other notes explain why earlier processes stopped.
         return HaltNotes.in(directory.data(node.id())).stream()
                 .filter(note ->
                         node.process().filter(last -> last.pid() == note.pid()).isPresent())

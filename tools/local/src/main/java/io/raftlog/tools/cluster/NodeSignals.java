@@ -77,7 +77,7 @@ record NodeSignals(Duration stopTimeout) {
             return;
         }
         try {
-            // The shell's builtin, because minimal systems have no kill program.
+            // Use the shell's builtin kill, because minimal systems have no kill program.
             Process kill = new ProcessBuilder("sh", "-c", "kill -s " + signal + " " + process.pid())
                     .redirectErrorStream(true)
                     .start();

@@ -12,7 +12,7 @@ import java.util.Optional;
  *
  * <p>Immutable.
  *
- * @param startMark opaque; equal only for the same process
+ * @param startMark an opaque form of the start time, which is equal only for the same process
  */
 public record ProcessIdentity(long pid, String startMark) {
     private static final Path PROC = Path.of("/proc");
@@ -82,7 +82,7 @@ public record ProcessIdentity(long pid, String startMark) {
      */
     static Optional<ProcessIdentity> parseStat(long pid, String stat, String bootId) {
         String[] fields = fieldsAfterName(stat);
-        // While other threads are ending, the first one is a zombie already, but files and ports are still in use.
+        // While other threads are still exiting, the main thread is a zombie already, but files and ports are in use.
         boolean lastThread = Integer.parseInt(fields[THREADS_FIELD - 3]) <= 1;
         boolean zombie = fields[0].equals("X") || (fields[0].equals("Z") && lastThread);
         // The array begins with the third field.

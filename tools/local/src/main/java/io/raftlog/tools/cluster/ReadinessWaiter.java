@@ -38,7 +38,7 @@ final class ReadinessWaiter {
         this.pending = new ArrayList<>(started);
     }
 
-    /** @throws LocalClusterException if one of them does not become ready */
+    /** @throws LocalClusterException if one of the nodes does not become ready */
     void await(Duration timeout, Consumer<LocalCluster.NodeReady> progress) {
         @Nullable RaftlogClient client = null;
         try {
@@ -126,7 +126,7 @@ final class ReadinessWaiter {
                 .orElse("it printed nothing, so it may have been killed");
     }
 
-    /** Includes the output of the node, which contains its refusals, and the end of its log. */
+    /** Creates an exception with the node's output, which contains its error messages, and the end of its log. */
     private LocalClusterException failure(ErrorCode code, ClusterState.Member node, String what) {
         List<String> printed = LogTail.of(directory.logs(node.id()).resolve("stdout.log"), LOG_LINES);
         List<String> log = LogTail.of(directory.logs(node.id()).resolve("node.log"), LOG_LINES);

@@ -10,7 +10,8 @@ import java.nio.channels.SocketChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection through the proxy: the client's socket, and one to the target, opened once both lanes allow it.
+ * One connection through the proxy. It has the client's socket, and a socket to the target, which is opened once both
+ * lanes are open.
  *
  * <p>Confined to the event loop.
  */
@@ -66,7 +67,7 @@ final class Bridge {
             this.key = loop.register(channel, operations, ready -> Bridge.this.ready());
         }
 
-        /** @param reset with a reset, as when a process dies, instead of a FIN */
+        /** @param reset whether to close with a TCP reset, as when a process dies, instead of a FIN */
         void close(boolean reset) {
             if (dead) {
                 return;
@@ -186,7 +187,7 @@ final class Bridge {
                 to.channel.shutdownOutput();
             }
         } catch (IOException e) {
-            // A socket that accepts no more bytes sends none either.
+            // A failed write means that the socket is broken, so the flow from that socket ends too.
             end(to, flow == forward ? reverse : forward, End.BROKEN);
             to.close(true);
         }

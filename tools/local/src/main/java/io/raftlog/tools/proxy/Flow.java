@@ -16,7 +16,7 @@ final class Flow {
 
     /** How a side of a connection ended. */
     enum End {
-        /** It sends nothing more, but may still receive. */
+        /** The side sent a FIN: it sends nothing more, but may still receive. */
         FINISHED,
         BROKEN
     }
@@ -66,7 +66,7 @@ final class Flow {
         }
     }
 
-    /** Drops the bytes in transit if the lane loses them. Without a connection nothing is dropped yet. */
+    /** Drops the bytes in transit if the lane loses bytes. Called only once the target is connected. */
     void applyCondition() {
         if (lane.condition().passage() == Passage.SWALLOWED && !chunks.isEmpty()) {
             chunks.clear();
@@ -97,8 +97,8 @@ final class Flow {
     }
 
     /**
-     * How the sender ended, once everything before was delivered and the end itself is due; null before, and after it
-     * was taken.
+     * Returns how the sender ended, once all its bytes were delivered and the end itself is due. Returns null before
+     * that, and on all later calls.
      */
     @Nullable
     End takeEnd(long nowNanos) {

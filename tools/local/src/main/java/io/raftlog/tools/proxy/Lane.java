@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * The current condition of one direction, for all connections between the two nodes.
  *
- * <p>Confined to the loop, except for the count.
+ * <p>Confined to the event loop, except for {@link #affectedBytes()}.
  */
 final class Lane {
     private final Random random;

@@ -7,8 +7,8 @@ import java.time.Duration;
  *
  * <p>Immutable.
  *
- * @param delay added to every byte
- * @param jitter a random additional delay, up to this; the order of bytes does not change
+ * @param delay the delay of every byte
+ * @param jitter the maximum random additional delay; the order of bytes does not change
  */
 public record LinkCondition(Passage passage, Duration delay, Duration jitter) {
     public static final LinkCondition NORMAL = new LinkCondition(Passage.OPEN, Duration.ZERO, Duration.ZERO);

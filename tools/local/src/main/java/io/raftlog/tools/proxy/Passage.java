@@ -1,6 +1,6 @@
 package io.raftlog.tools.proxy;
 
-/** Whether bytes get through. Connections never end because of it: a receiver just gets nothing. */
+/** Whether bytes get through a lane. A cut lane does not close connections: the receiver just gets nothing. */
 public enum Passage {
     OPEN,
     /** Bytes are held and delivered late, as when TCP retransmits after a short outage. */

@@ -18,11 +18,11 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The links between the nodes of a cluster, with a condition for each direction. Clients do not use it: they reach
- * every node, which tests a leader that does not know that it is cut off.
+ * The links between the nodes of a cluster, with a condition for each direction. Clients bypass these links and reach
+ * every node, so a test can send requests to a leader that does not know that it is cut off.
  *
- * <p>A relay accepts connections even while a lane is cut, but passes nothing on. With a real cut the connection would
- * not be established, and the caller would wait as long. Thread-safe.
+ * <p>A relay accepts connections even while a lane is cut, but forwards nothing. In a real network partition the
+ * connection would not be established, but the caller would wait just as long. Thread-safe.
  */
 public final class ProxiedNetwork implements AutoCloseable {
     private record Link(Direction direction, NodeAddress known, Relay relay) {}
@@ -203,7 +203,7 @@ public final class ProxiedNetwork implements AutoCloseable {
         });
     }
 
-    /** Confined to the event loop. */
+    /** Alternates some directions between a bad and the normal condition. Confined to the event loop. */
     private final class Flapping {
         private final Set<Direction> directions;
         private final LinkCondition bad;

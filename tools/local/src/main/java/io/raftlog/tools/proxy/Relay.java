@@ -38,7 +38,7 @@ final class Relay implements Bridge.Owner {
     private @Nullable ServerSocketChannel listener;
     private boolean closed;
 
-    /** @param host the address to listen at, on any port */
+    /** @param host the address to listen at; the port is chosen by the system */
     Relay(ProxyLoop loop, String host, NodeAddress target, Lane forward, Lane reverse) throws IOException {
         this.loop = loop;
         this.target = new InetSocketAddress(target.host(), target.port());
@@ -165,7 +165,7 @@ final class Relay implements Bridge.Owner {
         callback.accept(connected);
     }
 
-    /** The condition of a lane has changed. */
+    /** Applies a changed lane condition to the listener and to all connections. */
     void applyCondition() {
         if (listener == null) {
             checkTarget();

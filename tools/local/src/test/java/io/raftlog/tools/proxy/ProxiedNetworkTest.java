@@ -26,7 +26,7 @@ class ProxiedNetworkTest {
     private static final Direction FORWARD = new Direction(1, 2);
     private static final Direction REVERSE = new Direction(2, 1);
     private static final int TIMEOUT_MS = 10_000;
-    /** Long enough that bytes on loopback would have come. */
+    /** Bytes that were not held would arrive over loopback within this time. */
     private static final int SILENCE_MS = 100;
 
     private ServerSocket node2;
@@ -157,7 +157,7 @@ class ProxiedNetworkTest {
             server.close();
 
             assertThatThrownBy(() -> client.getInputStream().read()).isInstanceOf(SocketException.class);
-            // The relay has noticed it: a node that lost its connection dials again at once.
+            // The relay must refuse connections by now, because a node that lost its connection dials again at once.
             assertThatThrownBy(this::dial).isInstanceOf(ConnectException.class);
         }
         node2 = listen(port);

@@ -27,7 +27,7 @@ import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 public final class CoordinatorBugs {
     private CoordinatorBugs() {}
 
-    /** Ends whatever transaction a producer has. */
+    /** Lets a marker end whichever transaction the producer has open, even a later one. */
     public static boolean anyPhase(
             GroupLogPartition.OffsetTransactions transactions, long producerId, short producerEpoch, Phase phase) {
         return true;

@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Translates routing and protocol values to those of the admin API. Decides nothing. */
+/** Translates routing and protocol values to those of the admin API. Contains no other logic. */
 final class Descriptions {
     private Descriptions() {}
 

@@ -65,7 +65,7 @@ final class GroupQueries {
                 });
     }
 
-    /** A node that is no longer the coordinator reports that in the entry of the group. */
+    /** Throws the error of any group entry. A node that is no longer the coordinator reports its error there. */
     static GetGroupLagResponse checkGroupErrors(GetGroupLagResponse response) {
         response.getGroupsList().forEach(ClientWire::checkError);
         return response;

@@ -42,10 +42,10 @@ public final class TransactionBench {
     /**
      * What is measured.
      *
-     * @param partitions of the topic
-     * @param transactions the number of measured ones, over all producers
-     * @param records of each transaction; they are spread round-robin over the partitions
-     * @param size of each value in bytes
+     * @param partitions the number of partitions of the topic
+     * @param transactions the number of measured transactions, over all producers
+     * @param records the number of records per transaction; they are spread round-robin over the partitions
+     * @param size the size of each value in bytes
      * @param warmUp the number of transactions before measuring
      */
     public record Parameters(
@@ -58,9 +58,9 @@ public final class TransactionBench {
     }
 
     /**
-     * @param latencyMs from the beginning of a transaction to its commit response
-     * @param commitsAloneMs commits of offsets by another group before the transactions
-     * @param commitsBesideMs the same while the transactions run
+     * @param latencyMs the time from the beginning of a transaction to its commit response
+     * @param commitsAloneMs the offset commit latency of an unrelated group while no transactions run
+     * @param commitsBesideMs the offset commit latency of that group while the transactions run
      */
     public record Result(
             long transactions,
@@ -80,7 +80,7 @@ public final class TransactionBench {
     private final Parameters parameters;
     private final byte[] value;
 
-    /** @param servers HOST:PORT, separated by commas */
+    /** @param servers the bootstrap servers, as HOST:PORT separated by commas */
     public TransactionBench(String servers, Parameters parameters) {
         this.servers = servers;
         this.parameters = parameters;
@@ -93,7 +93,7 @@ public final class TransactionBench {
      *
      * @param createWith the partition count with which a missing topic is created, with up to 3 replicas; if empty,
      *     the topic must exist
-     * @throws IOException it does not exist, or the cluster does not respond
+     * @throws IOException if the topic does not exist, or the cluster does not respond
      */
     public static int partitions(String servers, String topic, OptionalInt createWith)
             throws IOException, InterruptedException {

@@ -34,7 +34,7 @@ public final class BackupCommand extends Subcommand {
     @ArgGroup(multiplicity = "1")
     Action action = new Action();
 
-    /** Exactly one of the two. */
+    /** The user must give exactly one of these two options. */
     static final class Action {
         @Option(names = "--to", required = true, paramLabel = "DIR", description = "Make a backup in this folder.")
         @Nullable

@@ -28,9 +28,9 @@ import picocli.CommandLine.Parameters;
         })
 public final class RestoreCommand extends ChangingSubcommand {
     /**
-     * The shape in {@code -o json}.
+     * The command's output with {@code -o json}.
      *
-     * @param applied whether it was restored
+     * @param applied whether the backup was restored, rather than only planned
      */
     record RestoreView(boolean applied, BackupView backup, List<Topic> topics) {
         /** @param expiredBytes the size of the records that retention will delete */

@@ -20,7 +20,7 @@ final class BenchConsume extends BenchSubcommand {
             description = "Maximum number of records to read. Default: all.")
     long records = Long.MAX_VALUE;
 
-    /** The shape of {@code -o json}. */
+    /** The command's output with {@code -o json}. */
     private record Report(Parameters parameters, ConsumeBench.Result result) {}
 
     private record Parameters(String topic, int partitions, int replicas, long mostRecords) {}

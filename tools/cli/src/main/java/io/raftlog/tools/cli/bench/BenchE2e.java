@@ -22,14 +22,14 @@ final class BenchE2e extends BenchSubcommand {
     @Mixin
     BenchLoadOptions options = new BenchLoadOptions();
 
-    /** The shape of {@code -o json}. */
+    /** The command's output with {@code -o json}. */
     private record Report(BenchLoadOptions.Parameters parameters, EndToEndBench.Result result) {}
 
     @Override
     protected ExitCode run() throws Exception {
         requireWritable(options.histogram);
         if (!spec.commandLine().getParseResult().hasMatchedOption("--records")) {
-            // Half a minute at the default rate.
+            // This many records take half a minute at the default rate.
             options.records = 30_000;
         }
         try (RaftlogClient client = connect()) {

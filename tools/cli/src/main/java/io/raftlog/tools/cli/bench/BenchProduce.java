@@ -21,7 +21,7 @@ final class BenchProduce extends BenchSubcommand {
     @Mixin
     BenchLoadOptions options = new BenchLoadOptions();
 
-    /** The shape of {@code -o json}. */
+    /** The command's output with {@code -o json}. */
     private record Report(BenchLoadOptions.Parameters parameters, ProduceResult result) {}
 
     @Override

@@ -56,7 +56,7 @@ abstract class BenchSubcommand extends Subcommand {
         return topic == null ? "bench-" + partitionCount().orElseThrow() : topic;
     }
 
-    /** Empty if the topic must exist. */
+    /** The partition count with which a missing topic is created; empty if the topic must exist. */
     final OptionalInt partitionCount() {
         if (partitions != null) {
             return OptionalInt.of(partitions);

@@ -46,7 +46,7 @@ final class BenchTransactions extends BenchSubcommand {
     @Option(names = "--size", paramLabel = "BYTES", description = "The size of each value. Default: 100.")
     Size size = new Size(100);
 
-    /** The shape of {@code -o json}. */
+    /** The command's output with {@code -o json}. */
     private record Report(TransactionBench.Parameters parameters, TransactionBench.Result result) {}
 
     @Override

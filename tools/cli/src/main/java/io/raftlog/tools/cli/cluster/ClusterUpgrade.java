@@ -23,10 +23,10 @@ import picocli.CommandLine.Option;
         })
 final class ClusterUpgrade extends ChangingSubcommand {
     /**
-     * The shape in {@code -o json}.
+     * The command's output with {@code -o json}.
      *
      * @param level the cluster level
-     * @param possible the highest level that every node supports; the current one if a node is unreachable
+     * @param possible the highest level that every node supports; the current level if a node is unreachable
      */
     record UpgradeView(int level, int possible, List<Node> nodes) {
         /** @param newestLevel the highest supported level; null, like the version, if the node is unreachable */

@@ -14,17 +14,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * A cluster in {@code -o json}.
  *
- * @param metadataLeader null if there is none
+ * @param metadataLeader the id of the node that leads the metadata group; null if there is no leader
  */
 public record ClusterView(String clusterId, @Nullable Integer metadataLeader, List<Node> nodes) {
 
     /**
      * @param state {@code ready}, {@code starting} or {@code unreachable}
-     * @param version null, like all below, if the node did not respond
+     * @param version the node's version; null, like the other nullable fields, if the node did not respond
      * @param maxHeapBytes the maximum heap size
-     * @param reason why it did not respond; empty if it did
-     * @param notices problems that it reports about itself
-     * @param suspectedBy nodes that suspect it
+     * @param reason why the node did not respond; empty if it did
+     * @param notices problems that the node reports about itself
+     * @param suspectedBy the peers that suspect this node of having failed
      */
     record Node(
             int id,

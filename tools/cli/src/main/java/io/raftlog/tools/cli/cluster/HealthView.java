@@ -77,7 +77,7 @@ public record HealthView(
                                 Collectors.mapping(NodeStatus::nodeId, Collectors.toList()))));
     }
 
-    /** The result if the cluster cannot be queried. */
+    /** The result for a cluster that cannot be queried. */
     public static HealthView unknown(String reason) {
         return new HealthView(false, 0, 0, List.of(), List.of(), List.of(reason), List.of(), new TreeMap<>());
     }

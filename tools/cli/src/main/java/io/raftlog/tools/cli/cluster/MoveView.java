@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A replica move in {@code -o json}.
  *
- * @param incoming null, like {@code outgoing}, if only the order of the nodes changes
+ * @param incoming the node that gains the replica; null, like {@code outgoing}, if only the order of the nodes changes
  * @param state {@code queued}, {@code copying}, {@code reverting}, {@code removing}, {@code wiping} or {@code
  *     reordered}
  */

@@ -35,14 +35,14 @@ public final class NodeCommand {
     @Command(name = "list", description = "Show the registered nodes, their replicas and their state.")
     static final class ListNodes extends Subcommand {
         /**
-         * The shape in {@code -o json}.
+         * The command's output with {@code -o json}.
          *
          * @param state the state in the metadata: {@code active}, {@code draining}, {@code drained} or {@code leaving}
          * @param reachable whether the node responds
-         * @param version null if the node does not respond
-         * @param leads the number of partitions for which it is the preferred leader
-         * @param coming the number of replicas moving to it
-         * @param going the number of replicas moving away
+         * @param version the node's version; null if the node does not respond
+         * @param leads the number of partitions for which the node is the preferred leader
+         * @param coming the number of replicas that are moving to the node
+         * @param going the number of replicas that are moving off the node
          */
         private record NodeView(
                 int id,
@@ -155,7 +155,7 @@ public final class NodeCommand {
                     "End the draining of a node, so that it gets replicas again. The next rebalance moves some to it.")
     static final class Undrain extends ChangingSubcommand {
         /**
-         * The shape in {@code -o json}.
+         * The command's output with {@code -o json}.
          *
          * @param state {@code active}; with --dry-run the current state
          */
@@ -198,7 +198,7 @@ public final class NodeCommand {
             footer = {"", "On this machine:  raftlog local add"})
     static final class Add extends Subcommand {
         /**
-         * The shape in {@code -o json}.
+         * The command's output with {@code -o json}.
          *
          * @param settings keys and values for the new node; those in angle brackets are to be filled in
          */

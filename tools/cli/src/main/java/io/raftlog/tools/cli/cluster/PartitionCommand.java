@@ -33,10 +33,10 @@ public final class PartitionCommand {
     @Command(name = "list", description = "Show which nodes hold each partition, and the moves in progress.")
     static final class ListPartitions extends Subcommand {
         /**
-         * The shape in {@code -o json}.
+         * The command's output with {@code -o json}.
          *
-         * @param leader null if unknown
-         * @param target the nodes that it is moving to; null if it does not move
+         * @param leader the id of the leader's node; null if unknown
+         * @param target the nodes that the partition is moving to; null if it is not moving
          * @param state {@code settled}, or the current step of the move
          */
         private record PartitionView(
@@ -139,7 +139,7 @@ public final class PartitionCommand {
             description =
                     "Cancel a partition's move. While a replica is being copied, this causes one leader election.")
     static final class Cancel extends ChangingSubcommand {
-        /** The shape in {@code -o json}. */
+        /** The command's output with {@code -o json}. */
         private record CancelledMove(String topic, int partition, boolean cancelled) {}
 
         @Parameters(

@@ -80,7 +80,7 @@ public final class ReadingRange {
         throw new AssertionError(position);
     }
 
-    /** The end offset if no record is that recent. */
+    /** The first offset of each partition at or after this time, or the end offset if no record is that recent. */
     private static Map<TopicPartition, Long> atTime(
             Consumer<?, ?> consumer, Collection<TopicPartition> partitions, Instant time) {
         Map<TopicPartition, Instant> timestamps = new HashMap<>();

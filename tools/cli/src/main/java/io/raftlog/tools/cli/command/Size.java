@@ -6,7 +6,7 @@ package io.raftlog.tools.cli.command;
  * <p>Immutable.
  */
 public record Size(long bytes) {
-    /** @throws ArithmeticException beyond 2 GiB */
+    /** @throws ArithmeticException if the size is 2 GiB or more */
     public int toInt() {
         return Math.toIntExact(bytes);
     }

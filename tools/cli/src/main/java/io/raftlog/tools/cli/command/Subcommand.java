@@ -77,7 +77,7 @@ public abstract class Subcommand implements Callable<Integer> {
 
     /** Sets the log level unless {@code -v} did. For commands that inject faults, where client warnings are expected. */
     protected static void logOnly(String level) {
-        // Has an effect only before the first logger is created.
+        // The property has an effect only if it is set before the first logger is created.
         if (System.getProperty(LOG_LEVEL) == null) {
             System.setProperty(LOG_LEVEL, level);
         }
@@ -109,7 +109,7 @@ public abstract class Subcommand implements Callable<Integer> {
         return namedServers().orElseGet(() -> runningLocalCluster().kafkaServers());
     }
 
-    /** From the option, else from the environment. */
+    /** The servers given by {@code --bootstrap-server}, or else by {@code RAFTLOG_BOOTSTRAP}. */
     private Optional<String> namedServers() {
         return Optional.ofNullable(global().bootstrapServers)
                 .or(() -> Optional.ofNullable(stdio().environment().get("RAFTLOG_BOOTSTRAP"))
@@ -117,8 +117,8 @@ public abstract class Subcommand implements Callable<Integer> {
     }
 
     /**
-     * The local cluster in this directory. There is no other default, because any cluster may listen at the usual
-     * address.
+     * The local cluster of the working directory. Commands never fall back to a default address, because an unrelated
+     * cluster may be listening there.
      */
     private LocalCluster runningLocalCluster() {
         Path directory = defaultDataDirectory();

@@ -8,8 +8,8 @@ import java.util.List;
 /** Splits a format into literal bytes and verbs with their modifiers. */
 final class FormatScanner {
     /**
-     * @param text of a literal
-     * @param verb 0 for a literal
+     * @param text the bytes of a literal
+     * @param verb the character after {@code %}; 0 for a literal
      * @param modifier the text in braces, without them; may be empty
      */
     @SuppressWarnings("ArrayRecordComponent") // Handed over once, never compared.
@@ -75,7 +75,7 @@ final class FormatScanner {
         tokens.add(new Token(new byte[0], verb, modifier(verb)));
     }
 
-    /** Braces may be nested, as in {@code %h{%k{hex}}}. */
+    /** Reads the modifier in braces after a verb, if any. Braces may be nested, as in {@code %h{%k{hex}}}. */
     private String modifier(char verb) {
         if (position >= format.length() || format.charAt(position) != '{') {
             return "";

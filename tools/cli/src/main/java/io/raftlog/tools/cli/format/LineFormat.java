@@ -15,7 +15,7 @@ public final class LineFormat {
     /**
      * The parts of a line; null for verbs that the format does not have.
      *
-     * @param headers of this record only
+     * @param headers the headers that this line gives for its own record
      */
     @SuppressWarnings("ArrayRecordComponent") // Handed over once, never compared.
     public record Parts(
@@ -104,7 +104,7 @@ public final class LineFormat {
         return Long.parseLong(new String(digits, StandardCharsets.US_ASCII));
     }
 
-    /** The first index of {@code wanted} at or after {@code from}; -1 if there is none. */
+    /** The first index of {@code pattern} at or after {@code from}; -1 if there is none. */
     static int indexOf(byte[] line, byte[] pattern, int from) {
         for (int i = from; i <= line.length - pattern.length; i++) {
             if (Arrays.equals(line, i, i + pattern.length, pattern, 0, pattern.length)) {

@@ -18,15 +18,15 @@ public sealed interface LogPosition {
     String SYNTAX = "start, end, an offset, -N (N before the end), @TIME (2026-01-31, 2026-01-31T10:00:00Z or"
             + " milliseconds since 1970) or @-1h";
 
-    /** The first record that is kept. */
+    /** The log start offset. */
     record Start() implements LogPosition {}
 
-    /** The current end. */
+    /** The current end offset. */
     record End() implements LogPosition {}
 
     record Offset(long offset) implements LogPosition {}
 
-    /** That many records before the end, or the start if there are fewer. */
+    /** The position {@code records} records before the end, or the log start offset if there are fewer. */
     record BeforeEnd(long records) implements LogPosition {}
 
     /** The first record with this timestamp or a later one. */

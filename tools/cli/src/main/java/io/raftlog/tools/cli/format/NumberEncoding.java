@@ -7,7 +7,7 @@ import java.util.Arrays;
 import java.util.Set;
 
 /**
- * How a number is written: as decimal or hexadecimal digits, or as two's complement with that many bits.
+ * How a number is written: as decimal or hexadecimal digits, or in two's complement with a width of {@code bytes}.
  *
  * <p>Immutable.
  */

@@ -39,7 +39,7 @@ public final class RecordFormat {
         this.parts = parts;
     }
 
-    /** @throws IllegalArgumentException naming the part that is unknown */
+    /** @throws IllegalArgumentException if a part of the format is unknown; the message names the part */
     public static RecordFormat parse(String format) {
         List<Part> parts = new ArrayList<>();
         for (FormatScanner.Token token : FormatScanner.scan(format)) {

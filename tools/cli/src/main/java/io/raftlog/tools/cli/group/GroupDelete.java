@@ -20,7 +20,7 @@ final class GroupDelete extends ChangingSubcommand {
     @Option(names = "--dry-run", description = "Only check whether it could be deleted.")
     boolean dryRun;
 
-    /** The shape of {@code -o json}. */
+    /** The command's output with {@code -o json}. */
     private record Deleted(String groupId, boolean deleted) {}
 
     @Override

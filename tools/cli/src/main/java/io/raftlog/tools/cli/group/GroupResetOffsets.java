@@ -35,7 +35,7 @@ final class GroupResetOffsets extends ChangingSubcommand {
     @ArgGroup(multiplicity = "1")
     Where where = new Where();
 
-    /** Exactly one of the two. */
+    /** The user must give exactly one of these two options. */
     static final class Where {
         @Option(
                 names = "--to",

@@ -19,11 +19,13 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The output of {@code group describe}: reader reads which partition, how far, and why the group is behind.
+ * The output of {@code group describe}: which member reads which partition, how far it has read, and why the group is
+ * behind.
  *
- * @param lagRecords of all partitions; empty if it is unknown for one of them
- * @param behindMs of the partition that is furthest behind; empty if unknown
- * @param caughtUpInMs at the current pace; empty if never or unknown
+ * @param lagRecords the total lag of all partitions; empty if the lag of any partition is unknown
+ * @param behindMs the time lag of the partition that is furthest behind; empty if unknown
+ * @param caughtUpInMs the time that the group needs to catch up at its current pace; empty if it never will, or if that
+ *     is unknown
  * @param why the most important problem; empty if there is none
  */
 record GroupView(
@@ -40,13 +42,13 @@ record GroupView(
         List<Partition> partitions,
         List<Member> members,
         String why) {
-    /** A record that takes longer counts as slow. */
+    /** A record whose processing takes longer than this counts as slow. */
     private static final Duration SLOW = Duration.ofSeconds(10);
 
     /**
-     * @param committed empty if nothing is committed
-     * @param first empty if unknown, as are the next three
-     * @param member the name of its reader; null if it has none
+     * @param committed the committed offset; empty if there is none
+     * @param first the log start offset; empty if unknown, as are {@code end}, {@code lag} and {@code behindMs}
+     * @param member the name of the member that reads the partition; null if there is none
      * @param inHand the offset of the record being processed; empty if none is
      * @param state {@code ok} or the problem
      */

@@ -76,11 +76,14 @@ final class Groups {
         return number.isPresent() ? Long.toString(number.getAsLong()) : absent;
     }
 
-    /** The name of a member in tables: its static name, else its client id and the beginning of its member id. */
+    /**
+     * The name of a member in tables: its instance id if it is a static member, or else its client id and the beginning
+     * of its member id.
+     */
     static String name(GroupDescription.Member member) {
         return member.instanceId().orElseGet(() -> {
             String id = member.memberId();
-            // Ids of Kafka's classic clients begin with the name of the client.
+            // In Kafka's classic group protocol, a member id begins with the client id.
             String own = id.startsWith(member.clientId() + "-")
                     ? id.substring(member.clientId().length() + 1)
                     : id;

@@ -9,7 +9,10 @@ import java.util.List;
 
 /** The text output of a reset, an undo, or the dry run of either. */
 record OffsetResetView(OffsetReset reset) {
-    /** By how much the position reset.moves(). Without an offset, the position is the log start. */
+    /**
+     * The number of offsets by which a move changes the group's position. Without a committed offset, the position is
+     * the log start offset.
+     */
     private static long delta(Move move) {
         return move.to().orElse(move.firstOffset()) - move.from().orElse(move.firstOffset());
     }

@@ -22,9 +22,9 @@ record LocalClusterView(
 
     /**
      * @param state {@code running}, {@code paused} or {@code stopped}
-     * @param pid null if it does not run
+     * @param pid the process id; null if the node is not running
      * @param stoppedItself why the node stopped itself, if it did
-     * @param hint what to do about that
+     * @param hint what the operator should do about {@code stoppedItself}
      */
     record Node(
             int id,

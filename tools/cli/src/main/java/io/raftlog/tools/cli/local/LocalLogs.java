@@ -64,7 +64,10 @@ final class LocalLogs extends LocalSubcommand {
         return ExitCode.OK;
     }
 
-    /** A file that became shorter was rolled over: the new one is read from its beginning. */
+    /**
+     * Prints new lines as the log grows. If the file shrinks, it was rolled over, and the new file is read from its
+     * beginning.
+     */
     private void follow(int nodeId, Path log) throws IOException, InterruptedException {
         Stdout out = stdio().out();
         out.flushToReader();

@@ -22,7 +22,7 @@ public abstract class LocalSubcommand extends Subcommand {
         return data == null ? defaultDataDirectory() : stdio().directory().resolve(data);
     }
 
-    /** As the user would type it: relative if that is shorter. */
+    /** The cluster's directory for messages: a relative path if it is inside the working directory. */
     final String shownDirectory() {
         Path absolute = dataDirectory().normalize();
         return absolute.startsWith(stdio().directory())

@@ -111,7 +111,9 @@ public final class ServerCommand {
                     refusal.code(), refusal.message(), refusal.hint().lines().toArray(String[]::new));
         }
 
-        /** Must run before anything logs. A node logs to files, or to standard error if it may not write them. */
+        /**
+         * Makes the node log to files, or to standard error if it may not write them. Must run before anything logs.
+         */
         private void configureLogging() {
             String format = System.getProperty("raftlog.log.format", "text");
             if (!LOG_FORMATS.contains(format)) {

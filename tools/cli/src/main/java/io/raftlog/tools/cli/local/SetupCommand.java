@@ -76,13 +76,13 @@ public final class SetupCommand extends Subcommand {
     Path data = Path.of("/var/lib/raftlog");
 
     /**
-     * The shape in {@code -o json}.
+     * The command's output with {@code -o json}.
      *
      * @param others the other nodes of {@code --nodes}
      * @param start the command that starts the node
      */
     private record SetupView(String file, String clusterId, int nodeId, List<Other> others, String start) {
-        /** @param state {@code answers}, or why it does not */
+        /** @param state {@code answers}, or the reason why the node does not answer */
         record Other(String address, String state) {}
 
         List<String> lines() {
@@ -194,7 +194,7 @@ public final class SetupCommand extends Subcommand {
         }
     }
 
-    /** Refuses to replace a file with different content. */
+    /** Writes the node's configuration file. Refuses to replace an existing file that has different content. */
     private Path write(Map<String, String> settings) throws IOException {
         try {
             NodeConfig.of(settings);
@@ -218,7 +218,10 @@ public final class SetupCommand extends Subcommand {
         return Files.write(target, lines);
     }
 
-    /** Prefers the service: a node that root starts by hand leaves files that the service's user cannot write. */
+    /**
+     * The command that starts the node. The systemd service is preferred, because a node that root starts by hand
+     * leaves files that the service's user cannot write.
+     */
     private static String startCommand(Path configuration) {
         boolean isService = configuration.equals(SERVICE_CONFIGURATION)
                 && UNITS.stream().anyMatch(folder -> Files.exists(folder.resolve("raftlog.service")));

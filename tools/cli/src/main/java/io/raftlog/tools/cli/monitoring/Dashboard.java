@@ -15,9 +15,9 @@ final class Dashboard {
     /**
      * A graph.
      *
-     * @param unit as Grafana names it
-     * @param expression in PromQL; {@code $in} stands for the chosen cluster
-     * @param legend with labels in double braces
+     * @param unit the unit of the values, as Grafana names it
+     * @param expression the PromQL query; {@code $in} stands for the chosen cluster
+     * @param legend the legend text, with labels in double braces
      */
     private record Panel(String title, String unit, String expression, String legend) {}
 

@@ -40,7 +40,7 @@ public final class CommandFailure extends RuntimeException {
         return exitCode;
     }
 
-    /** As {@code RL-1004}; empty if there is no code. */
+    /** The error code, such as {@code RL-1004}; empty if there is none. */
     public String label() {
         return label;
     }

@@ -13,8 +13,8 @@ import java.util.List;
  *
  * <p>Immutable.
  *
- * @param code as {@code RL-1004}; empty if there is none
- * @param advice one line each
+ * @param code the error code, such as {@code RL-1004}; empty if there is none
+ * @param advice what the user can do next, one line per element
  */
 public record ErrorReport(ExitCode exitCode, String code, String message, List<String> advice) {
     public ErrorReport {

@@ -8,19 +8,19 @@ import io.raftlog.protocol.ErrorCode;
  * <p>Immutable.
  */
 public enum ExitCode {
-    /** Done. */
+    /** The command succeeded. */
     OK(0),
-    /** Failed. */
+    /** The command failed for a reason that has no exit code of its own. */
     FAILED(1),
     /** The command line is wrong. */
     USAGE(2),
-    /** The thing named does not exist. */
+    /** The named topic, group, node or other object does not exist. */
     NOT_FOUND(3),
-    /** Unavailable or timed out; a retry may succeed. */
+    /** The cluster is unavailable, or the request timed out. A retry may succeed. */
     UNAVAILABLE(4),
     /** A check failed. */
     CHECK_FAILED(5),
-    /** Interrupted. */
+    /** The command was interrupted. */
     INTERRUPTED(130);
 
     private final int number;

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class FileFailure {
     private FileFailure() {}
 
-    /** Empty if the cause is not an I/O failure. */
+    /** The report for an I/O failure; empty for any other failure. */
     static Optional<ErrorReport> report(Throwable failure) {
         if (failure instanceof UncheckedIOException unchecked && unchecked.getCause() != null) {
             IOException cause = unchecked.getCause();
@@ -46,7 +46,7 @@ final class FileFailure {
         return new ErrorReport(ExitCode.FAILED, "", message, List.of());
     }
 
-    /** Some exceptions have no message: their type is the reason. */
+    /** The reason for a failure in words. Some exceptions carry no reason, so it is derived from their type. */
     private static String reason(FileSystemException failure) {
         if (failure.getReason() != null) {
             return failure.getReason();

@@ -35,7 +35,7 @@ import java.util.List;
 public final class Json {
     private static final ObjectMapper MAPPER = configure(JsonMapper.builder()).build();
 
-    /** {@code "key": value} and {@code []}. */
+    /** Prints a space only after the colon, as in {@code "key": value}, and an empty list as {@code []}. */
     private static final DefaultPrettyPrinter INDENTED = new DefaultPrettyPrinter(Separators.createDefaultInstance()
             .withObjectFieldValueSpacing(Separators.Spacing.AFTER)
             .withObjectEmptySeparator("")
@@ -66,12 +66,12 @@ public final class Json {
         }
     }
 
-    /** One line. */
+    /** Formats a value as JSON on one line. */
     public static String line(Object value) {
         return write(MAPPER, value);
     }
 
-    /** Indented. */
+    /** Formats a value as indented JSON. */
     public static String indented(Object value) {
         try {
             return MAPPER.writer(INDENTED).writeValueAsString(value);
@@ -90,7 +90,7 @@ public final class Json {
     }
 
     public static String yaml(Object value) {
-        // Created on demand: it is rarely needed, and costs start-up time.
+        // The YAML mapper is created on demand, because it is rarely needed and costs start-up time.
         YAMLMapper.Builder yaml = configure(YAMLMapper.builder())
                 .disable(YAMLGenerator.Feature.WRITE_DOC_START_MARKER)
                 .enable(YAMLGenerator.Feature.MINIMIZE_QUOTES)
@@ -98,13 +98,17 @@ public final class Json {
         return write(yaml.build(), value).stripTrailing();
     }
 
-    /** One document of a stream, after its {@code ---}. Strings are quoted, so that none is read as another type. */
+    /**
+     * Formats one document of a YAML stream, starting with {@code ---}. Strings are quoted, so that none is read as
+     * another type.
+     */
     static String yamlDocument(Object value) {
         return write(YamlDocuments.MAPPER, value).stripTrailing();
     }
 
     /**
-     * Refuses duplicate fields and trailing text, because one part would be lost. Strings may be as long as a record.
+     * Holds a strict JSON reader. It refuses duplicate fields and trailing text, because part of the input would be
+     * lost silently. Strings may be as long as a record.
      */
     private static final class Reading {
         static final ObjectReader STRICT = new ObjectMapper(JsonFactory.builder()
@@ -118,7 +122,7 @@ public final class Json {
                         DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
     }
 
-    /** Created on demand and kept, because a stream has many documents. */
+    /** Holds the mapper for YAML streams. It is created on demand and kept, because a stream has many documents. */
     private static final class YamlDocuments {
         static final ObjectMapper MAPPER = configure(YAMLMapper.builder())
                 .disable(YAMLGenerator.Feature.SPLIT_LINES)
@@ -146,7 +150,7 @@ public final class Json {
                 .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
     }
 
-    /** Measured values are not more precise than that. */
+    /** Rounds to three decimal places, because measured values are not more precise. */
     private static final class ThreeDigits extends StdSerializer<Double> {
         private static final long serialVersionUID = 1L;
 

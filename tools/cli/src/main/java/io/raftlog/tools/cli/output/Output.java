@@ -34,7 +34,8 @@ public final class Output {
     public <T> void print(T value, Function<T, List<String>> text) {
         switch (format) {
             case TABLE, WIDE -> {
-                // Clients choose ids, and must not control the terminal of an operator with them.
+                // The text contains ids that clients choose. Escaping keeps them from controlling the operator's
+                // terminal.
                 text.apply(value).forEach(line -> stdout.line(Names.escaped(line)));
                 if (!clusterId.isEmpty()) {
                     stdout.line("cluster: " + clusterId);

@@ -70,7 +70,7 @@ public final class Stdout extends OutputStream {
         write(bytes, 0, bytes.length);
     }
 
-    /** Writes the text and a line feed on every platform. */
+    /** Writes the text, followed by LF whatever the platform's line separator is. */
     public void line(String text) {
         write(text.getBytes(StandardCharsets.UTF_8));
         write('\n');
@@ -111,7 +111,7 @@ public final class Stdout extends OutputStream {
         }
     }
 
-    /** Java reports EPIPE only by its text. */
+    /** Detects EPIPE by the exception's message, because Java reports it in no other way. */
     private static boolean isBrokenPipe(IOException failure) {
         return String.valueOf(failure.getMessage()).toLowerCase(Locale.ROOT).contains("broken pipe");
     }

@@ -40,7 +40,7 @@ record GroupConsumeLoop(String group, Topic topic, LogPosition from, boolean exi
                 .build();
         AtomicBoolean interrupted = new AtomicBoolean();
         CountDownLatch left = new CountDownLatch(1);
-        // On Ctrl-C: without leaving the group, the member would keep its partitions until its session times out.
+        // On Ctrl-C, leave the group. Otherwise the member would keep its partitions until its session times out.
         Thread shutdownHook = new Thread(
                 () -> {
                     interrupted.set(true);
@@ -112,9 +112,9 @@ record GroupConsumeLoop(String group, Topic topic, LogPosition from, boolean exi
     }
 
     /**
-     * Whether other members have all partitions, so that none is left for this one. There may be other reasons for
-     * having none yet: the assignment is not computed, a new topic is not known, or others still have to release
-     * partitions.
+     * Whether other members have all partitions, so that none is left for this member. An empty assignment alone does
+     * not prove that: the assignment may not be computed yet, a new topic may not be known yet, or other members may
+     * still have to release partitions.
      */
     private boolean isUnassigned(RaftlogClient client, Consumer<byte[], byte[]> consumer) {
         GroupMembership membership = consumer.membership().orElseThrow();

@@ -24,7 +24,7 @@ final class InputRecords {
         LineFormat.Parts read(byte[] line);
     }
 
-    /** @param line its number, from 1 */
+    /** @param line the line number, counted from 1 */
     record Input(long line, LineFormat.Parts parts) {}
 
     private final Lines lines;

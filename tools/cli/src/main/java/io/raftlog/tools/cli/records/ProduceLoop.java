@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends records as they are read, and reports each one as soon as it completes. Input is read on a thread of its own,
- * so acknowledgements are printed even while the input is idle. Ends at the first record that fails, because later ones would
- * arrive without it.
+ * so acknowledgements are printed even while the input is idle. The loop ends at the first record that fails, because
+ * sending later records would leave a gap.
  *
  * <p>Confined to the thread that runs it.
  */
@@ -41,7 +41,7 @@ final class ProduceLoop {
     /** Returns once every record has completed. Throws if the input could not be read to its end. */
     void run() throws Exception {
         Thread reader = new Thread(this::read, "input");
-        // It may block on input that is no longer needed.
+        // The reader is a daemon because it may block on input that is no longer needed.
         reader.setDaemon(true);
         reader.start();
         while ((!ended && !report.hasFailed()) || report.inFlight() > 0) {

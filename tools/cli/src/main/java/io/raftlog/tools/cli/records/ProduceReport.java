@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the main thread.
  */
 final class ProduceReport {
-    /** The shape of {@code -o json}. */
+    /** The command's output with {@code -o json}. */
     private record Summary(
             String topic, long records, long bytes, long acknowledged, double seconds, List<Partition> partitions) {}
 
@@ -61,7 +61,7 @@ final class ProduceReport {
         bytes += length(record.parts().key()) + length(record.parts().value());
     }
 
-    /** @param metadata null if the record failed, or for a dry run */
+    /** @param metadata the acknowledgement; null if the record failed, or in a dry run */
     void completed(long line, @Nullable RecordMetadata metadata, @Nullable Throwable problem) {
         if (metadata == null) {
             failed++;

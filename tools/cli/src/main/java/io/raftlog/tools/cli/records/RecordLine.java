@@ -52,7 +52,7 @@ final class RecordLine {
 
     /** Whether the line has exactly the fields that {@code consume -o jsonl} prints. */
     static boolean is(byte[] line) {
-        // A quick check that is enough for nearly all lines.
+        // Checking the prefix rules out nearly all other lines without parsing them.
         if (line.length < PREFIX.length || !Arrays.equals(line, 0, PREFIX.length, PREFIX, 0, PREFIX.length)) {
             return false;
         }
@@ -99,7 +99,7 @@ final class RecordLine {
         };
     }
 
-    /** An unpaired surrogate, as in "\\ud800", would become a question mark. */
+    /** Encodes text as UTF-8. Refuses an unpaired surrogate, as in "\\ud800", which would become a question mark. */
     private static byte[] utf8(String text, String name) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         if (!text.equals(new String(bytes, StandardCharsets.UTF_8))) {
@@ -130,7 +130,8 @@ final class RecordLine {
         }
         try {
             long millis = Instant.parse(text(timestamp, "timestamp")).toEpochMilli();
-            // Kafka's port stores times before 1970, which the SDK does not write. They must not stop a copy.
+            // Kafka's clients can store timestamps before 1970, which the SDK does not write. In a copied record such a
+            // timestamp becomes NO_TIMESTAMP, so that the copy does not fail.
             return record.has("offset") ? Math.max(RecordBatch.NO_TIMESTAMP, millis) : millis;
         } catch (DateTimeException | ArithmeticException e) {
             throw new IllegalArgumentException("has an invalid timestamp; write it as 2030-01-31T12:00:00Z", e);

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A configuration key in {@code -o json}.
  *
- * @param defaultValue null if the key must be set
+ * @param defaultValue the default; null if the key must be set
  * @param allowed the rule for values; empty if any value of the type is allowed
  */
 record ConfigKeyView(

@@ -15,7 +15,7 @@ import java.util.TreeMap;
  */
 record CompactionView(String topic, boolean done, List<Replica> replicas, Map<Integer, String> silentNodes) {
     /**
-     * @param compactedBelow everything below this offset, exclusive, is compacted
+     * @param compactedBelow the offset below which all records are compacted
      * @param state {@code ok}, or what is left to do and why
      */
     record Replica(int partition, int node, long compactedBelow, long end, String state) {}

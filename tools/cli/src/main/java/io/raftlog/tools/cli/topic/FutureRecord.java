@@ -17,10 +17,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * A record with a timestamp in the future, by more than clocks may differ. Retention cannot know its age, and keeps it
- * and its neighbours for longer than the topic's configuration says.
+ * A record whose timestamp is further in the future than clock skew explains. Retention cannot know its age, and keeps
+ * its whole segment for longer than the topic's configuration says.
  *
- * @param offset of the first such record in the partition
+ * @param offset the offset of the first such record in the partition
  */
 record FutureRecord(int partition, long offset, String timestamp) {
     private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
@@ -46,7 +46,7 @@ record FutureRecord(int partition, long offset, String timestamp) {
                         .ifPresent(found::add);
             }
         } catch (RaftlogException leaderUnavailable) {
-            // The description reports that problem already.
+            // The topic description already reports the unavailable leader.
             return List.of();
         }
         return found;

@@ -15,12 +15,15 @@ import java.util.stream.Collectors;
 /**
  * A long-running transaction that holds back a topic's last stable offset.
  *
- * @param partitions of the topic
+ * @param partitions the partitions of the topic that are part of the transaction
  */
 record LongTransaction(String id, long ageMs, List<Integer> partitions) {
     private static final Duration MIN_REPORTED_AGE = Duration.ofSeconds(5);
 
-    /** Returns none if they cannot be listed, so that {@code topic describe} still succeeds. */
+    /**
+     * The topic's long-running transactions. Returns none if transactions cannot be listed, so that {@code topic
+     * describe} still succeeds.
+     */
     static List<LongTransaction> of(Subcommand command, RaftlogClient client, String topic) throws Exception {
         try {
             return of(command.await(client.admin().listTransactions()), topic);

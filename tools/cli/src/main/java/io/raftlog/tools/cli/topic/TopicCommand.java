@@ -223,7 +223,7 @@ public final class TopicCommand {
 
     @Command(name = "delete", description = "Delete a topic and all its records.")
     static final class Delete extends ChangingSubcommand {
-        /** The shape in {@code -o json}. */
+        /** The command's output with {@code -o json}. */
         private record DeletedTopic(String name, boolean deleted) {}
 
         @Parameters(paramLabel = "TOPIC", description = "The topic name.")

@@ -20,7 +20,10 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Exit code 0, or 5 if --wait ended before every replica was compacted."})
 final class TopicCompact extends ChangingSubcommand {
     private static final long POLL_INTERVAL_MS = 300;
-    /** The request is repeated: a restarted node has lost it, and a lagging one may have compacted too little. */
+    /**
+     * How often the compaction request is repeated. A restarted node has lost the request, and a lagging node may have
+     * compacted too little.
+     */
     private static final long RESEND_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     @Parameters(paramLabel = "TOPIC", description = "The topic; its cleanup.policy must include compact.")

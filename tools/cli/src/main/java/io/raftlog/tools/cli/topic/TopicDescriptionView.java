@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The output of {@code topic describe}: the topic's own fields, and values from the partition leaders.
  *
- * @param records in all partitions; null if a leader did not respond
- * @param sizeBytes of one replica of each partition; null if a leader did not respond
+ * @param records the number of records in all partitions; null if a leader did not respond
+ * @param sizeBytes the total size of one replica of each partition; null if a leader did not respond
  * @param acknowledgedOn the number of replicas that have a record on disk before it is acknowledged
- * @param futureRecords the first one of each partition that has any
+ * @param futureRecords for each partition that has records with a future timestamp, the first such record
  */
 record TopicDescriptionView(
         @JsonUnwrapped @JsonIgnoreProperties("partitions") Topic topic,
@@ -33,15 +33,15 @@ record TopicDescriptionView(
         List<Partition> partitions,
         List<FutureRecord> futureRecords) {
     /**
-     * A replica counts as behind if its leader has not heard from it for longer than this, or is this many entries
-     * ahead.
+     * A replica counts as behind if its leader has not heard from it for this long, or if it lags by at least
+     * {@code MAX_LAG_ENTRIES} entries.
      */
     private static final Duration MAX_SILENCE = Duration.ofSeconds(4);
 
     private static final long MAX_LAG_ENTRIES = 100;
 
     /**
-     * @param firstOffset the first offset kept; null, like all below, if the leader did not respond
+     * @param firstOffset the log start offset; null, like the other nullable fields, if the leader did not respond
      * @param state {@code ok}, {@code no leader}, {@code not writable yet}, or what is wrong with which replica
      */
     record Partition(
@@ -64,7 +64,9 @@ record TopicDescriptionView(
         }
     }
 
-    /** @param futureRecords only relevant if old records are deleted by age */
+    /**
+     * @param futureRecords the records with a future timestamp; they matter only if the topic deletes records by age
+     */
     static TopicDescriptionView of(TopicDescription description, List<FutureRecord> futureRecords) {
         Topic topic = description.topic();
         return new TopicDescriptionView(

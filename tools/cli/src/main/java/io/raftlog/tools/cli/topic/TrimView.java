@@ -12,8 +12,8 @@ import java.util.List;
  */
 record TrimView(String topic, boolean applied, List<Partition> partitions) {
     /**
-     * @param now the first offset kept, before
-     * @param then the first offset kept, after
+     * @param now the log start offset before the trim
+     * @param then the log start offset after the trim
      * @param end the offset after the last record
      */
     record Partition(int partition, long now, long then, long end) {

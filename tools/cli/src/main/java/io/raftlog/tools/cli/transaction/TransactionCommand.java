@@ -112,7 +112,7 @@ public final class TransactionCommand {
         @Option(names = "--dry-run", description = "Only check whether it is open.")
         boolean dryRun;
 
-        /** The shape of {@code -o json}. */
+        /** The command's output with {@code -o json}. */
         private record Aborted(String id, boolean aborted) {}
 
         @Override

@@ -16,10 +16,11 @@ import org.jspecify.annotations.Nullable;
  * A transaction that has not ended, in the output of commands.
  *
  * @param state {@code open}, {@code committing} or {@code aborting}
- * @param abortedInMs null once it is decided
- * @param groupId null for a Kafka producer's, as is the member
- * @param client where the member runs; null if it has left its group, or was not looked up
- * @param partitions as {@code booked/0}
+ * @param abortedInMs the time left until the transaction times out; null once its outcome is decided
+ * @param groupId the group of the member that began the transaction; null, like {@code memberId}, for a transaction of
+ *     a Kafka producer
+ * @param client the member's client id and host; null if the member has left its group, or was not looked up
+ * @param partitions the partitions in the transaction, such as {@code booked/0}
  */
 record TransactionView(
         String id,
@@ -48,7 +49,7 @@ record TransactionView(
                 listed.partitions().stream().map(TopicPartition::toString).toList());
     }
 
-    /** Adds where the member runs. */
+    /** Returns a copy with the member's client id and host. */
     TransactionView of(GroupDescription.Member member) {
         return new TransactionView(
                 id,

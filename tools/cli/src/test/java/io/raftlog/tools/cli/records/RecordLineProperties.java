@@ -17,7 +17,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code consume -o jsonl} prints, {@code produce --input-format jsonl} reads. */
+/** Checks that {@code produce --input-format jsonl} reads back what {@code consume -o jsonl} prints. */
 class RecordLineProperties {
     private static final List<String> NAMES = List.of("", "h", "käse", "\u2028\"\\\n");
 
@@ -55,7 +55,7 @@ class RecordLineProperties {
         assertThat(RecordLine.read(line, false).partition()).isNull();
     }
 
-    /** None, empty, text of several lengths, or anything. */
+    /** Returns at random: null, an empty array, text of various lengths, or arbitrary bytes. */
     private static byte @Nullable [] bytes(Random random) {
         return switch (random.nextInt(4)) {
             case 0 -> null;
