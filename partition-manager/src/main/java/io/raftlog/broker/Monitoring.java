@@ -41,7 +41,7 @@ record Monitoring(HttpListener listener, NodeMetrics metrics) {
 
     void serve(ServingGate gate, NodeReadiness readiness, Handlers handlers, Storage storage) {
         listener.serve(READY, () -> completed(ready(gate, readiness)));
-        listener.serve("/metrics", new MetricsPage(metrics, handlers, gate, storage.space())::answer);
+        listener.serve("/metrics", new MetricsPage(metrics, handlers, gate, storage.space())::render);
     }
 
     void serveCluster(Supplier<CompletableFuture<Node.ClusterHealth>> check) {

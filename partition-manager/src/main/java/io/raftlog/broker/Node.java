@@ -124,7 +124,7 @@ public final class Node implements AutoCloseable {
     }
 
     /** @param check called for each request to {@code /health/cluster}, if there is an HTTP listener */
-    public void answerClusterHealth(Supplier<CompletableFuture<ClusterHealth>> check) {
+    public void serveClusterHealth(Supplier<CompletableFuture<ClusterHealth>> check) {
         monitoring.ifPresent(port -> port.serveCluster(check));
     }
 

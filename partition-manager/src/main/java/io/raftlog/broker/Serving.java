@@ -126,7 +126,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                                 leaderships(storage.replicas()),
                                 kafkaAddress,
                                 Format.NEWEST_LEVEL),
-                        consensus.liveness()::answerPreVote,
+                        consensus.liveness()::handlePreVote,
                         consensus.quorum()::local));
         NodeAddress bound = node.resources()
                 .add(Listeners.clients(
@@ -249,7 +249,11 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
 
     /** @return where Kafka clients reach this node */
     private static NodeAddress startKafka(
-            NodeConfig.KafkaFront settings, NodeContext node, Consensus consensus, Handlers handlers, Shared shared)
+            NodeConfig.KafkaListenerConfig settings,
+            NodeContext node,
+            Consensus consensus,
+            Handlers handlers,
+            Shared shared)
             throws NodeStartException {
         NodeThreads threads = node.threads();
         CompletableFuture<NodeAddress> address = new CompletableFuture<>();

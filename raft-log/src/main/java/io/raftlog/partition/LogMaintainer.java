@@ -32,11 +32,11 @@ public final class LogMaintainer {
      * @param firstDirtyOffset first offset not compacted yet
      * @param touchableOffset the first offset that cannot be compacted yet: its entries are still in the Raft log or
      *     not committed, or a transaction is open
-     * @param asked whether compaction without delay was requested and is not finished
+     * @param requested whether compaction without delay was requested and is not finished
      * @param working whether some of the requested range can be compacted now; if not, the request stays pending
      */
     public record CompactionStatus(
-            long firstDirtyOffset, long touchableOffset, long highWatermark, boolean asked, boolean working) {}
+            long firstDirtyOffset, long touchableOffset, long highWatermark, boolean requested, boolean working) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(LogMaintainer.class);
 

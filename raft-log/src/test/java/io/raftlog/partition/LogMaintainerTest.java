@@ -204,7 +204,7 @@ class LogMaintainerTest {
         assertThat(maintainer.compactionWork(2_000)).isEmpty();
 
         maintainer.compactWithoutDelay();
-        assertThat(maintainer.compactionStatus(2_000).asked()).isTrue();
+        assertThat(maintainer.compactionStatus(2_000).requested()).isTrue();
         assertThat(maintainer.compactionStatus(2_000).working()).isTrue();
         replicatedFrom = 0;
         assertThat(maintainer.compactionStatus(2_000).working()).isFalse();
@@ -213,7 +213,7 @@ class LogMaintainerTest {
         assertThat(work.due()).isTrue();
         assertThat(maintainer.compact(cleaner, work, 2_000).removedRecords()).isEqualTo(1);
 
-        assertThat(maintainer.compactionStatus(2_000).asked()).isFalse();
+        assertThat(maintainer.compactionStatus(2_000).requested()).isFalse();
         assertThat(maintainer.compactionWork(2_000)).isEmpty();
     }
 

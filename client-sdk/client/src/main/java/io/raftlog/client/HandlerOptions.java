@@ -23,7 +23,7 @@ public record HandlerOptions(
             throw new IllegalArgumentException("concurrency " + concurrency + " is not in 1..1000");
         }
         if (maxInFlight < 1) {
-            throw new IllegalArgumentException("maxInHand " + maxInFlight + " is less than 1");
+            throw new IllegalArgumentException("maxInFlight " + maxInFlight + " is less than 1");
         }
         retryDelays = List.copyOf(retryDelays);
         retryDelays.forEach(delay -> Durations.requireNotNegative("retry delay", delay));

@@ -38,9 +38,9 @@ public final class Api {
         if (meter != NodeMeter.NONE) {
             response.whenComplete((result, failure) -> {
                 if (failure == null) {
-                    endpoint.reportResult(result, code -> meter.answered(endpoint.name(), code));
+                    endpoint.reportResult(result, code -> meter.recordResponse(endpoint.name(), code));
                 } else if (!response.isCancelled()) {
-                    meter.answered(endpoint.name(), label(failure));
+                    meter.recordResponse(endpoint.name(), label(failure));
                 }
             });
         }
@@ -77,7 +77,7 @@ public final class Api {
 
     /** Counts a request that its listener could not parse. */
     public void countMalformed(String endpoint, String code) {
-        meter.answered(endpoint, code);
+        meter.recordResponse(endpoint, code);
     }
 
     /** The {@code code} label of a failure. */

@@ -76,7 +76,7 @@ public final class CompactionHandler {
                     .setFirstDirtyOffset(status.firstDirtyOffset())
                     .setTouchableOffset(status.touchableOffset())
                     .setHighWatermark(status.highWatermark())
-                    .setAsked(status.asked())
+                    .setRequested(status.requested())
                     .setWorking(status.working());
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -173,7 +173,7 @@ public final class LeaderHandler {
         nodes.remove(nodeId);
         CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
         for (int node : nodes) {
-            all = all.thenCombine(liveness.answers(node), Boolean::logicalAnd);
+            all = all.thenCombine(liveness.isResponsive(node), Boolean::logicalAnd);
         }
         return all;
     }

@@ -35,7 +35,7 @@ public record NodeConfig(
         int nodeId,
         Path dataDirectory,
         Addresses addresses,
-        Optional<KafkaFront> kafka,
+        Optional<KafkaListenerConfig> kafka,
         Optional<NodeAddress> http,
         List<RaftMember> foundingNodes,
         TopicDefaults topicDefaults,
@@ -67,7 +67,7 @@ public record NodeConfig(
      * @param advertised the address advertised to clients; empty: the bound address
      * @param createsTopics whether a topic is created when a client requests one that does not exist
      */
-    public record KafkaFront(
+    public record KafkaListenerConfig(
             NodeAddress listen,
             Optional<NodeAddress> advertised,
             boolean createsTopics,
@@ -283,12 +283,12 @@ public record NodeConfig(
             }
         }
 
-        private Optional<KafkaFront> kafka(AddressSettings addresses) throws NodeStartException {
+        private Optional<KafkaListenerConfig> kafka(AddressSettings addresses) throws NodeStartException {
             if (text(ConfigKeys.KAFKA_LISTEN).isEmpty()) {
                 return Optional.empty();
             }
             NodeAddress listen = NodeAddress.parse(text(ConfigKeys.KAFKA_LISTEN));
-            return Optional.of(new KafkaFront(
+            return Optional.of(new KafkaListenerConfig(
                     listen,
                     addresses.advertised(ConfigKeys.KAFKA_ADVERTISED, ConfigKeys.KAFKA_LISTEN, listen, "Kafka clients"),
                     (Boolean) value(ConfigKeys.AUTO_CREATE_TOPICS),

@@ -49,7 +49,7 @@ public final class MetricsPage {
         this.groupMeters = new GroupMeters(gauges, metrics.registry());
     }
 
-    public CompletableFuture<HttpPage> answer() {
+    public CompletableFuture<HttpPage> render() {
         GetNodeStatusResponse status = handlers.nodeStatus().handle();
         return groups(status)
                 .thenCombine(

@@ -101,7 +101,7 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
     }
 
     @Override
-    public void answered(String method, String code) {
+    public void recordResponse(String method, String code) {
         requests.computeIfAbsent(
                         new RequestKey(method, code),
                         key -> Counter.builder("raftlog.requests")

@@ -25,5 +25,5 @@ public interface NodeMeter extends PartitionReplica.Observer {
      *
      * @param code {@code ok}, or the first error in the response
      */
-    default void answered(String method, String code) {}
+    default void recordResponse(String method, String code) {}
 }

@@ -62,8 +62,8 @@ public final class RoutedCoordinatorClient implements CoordinatorClient {
                 .addAllProgress(progress.inFlight().stream()
                         .map(each -> MemberProgress.newBuilder()
                                 .setPartition(ClientWire.encode(each.partition()))
-                                .setOffsetInHand(each.offset())
-                                .setInHandMs(each.forMs())
+                                .setInFlightOffset(each.offset())
+                                .setInFlightMs(each.forMs())
                                 .build())
                         .toList());
         if (heartbeat.extent() != MemberHeartbeat.Extent.ALIVE) {

@@ -202,7 +202,7 @@ final class FailoverElection {
     }
 
     /** Handles the request of another node that suspects the same leader. */
-    List<PreVote> answerPreVote(PreVoteRequest request, long nowMs) {
+    List<PreVote> handlePreVote(PreVoteRequest request, long nowMs) {
         return request.candidacies().stream()
                 .map(candidacy -> decidePreVote(request.candidate(), candidacy, nowMs))
                 .toList();

@@ -184,13 +184,13 @@ final class FailureDetector {
     }
 
     /** Handles another node's pre-vote request. */
-    PreVoteResponse answerPreVote(PreVoteRequest request, List<ElectableReplica> replicas, long nowMs) {
+    PreVoteResponse handlePreVote(PreVoteRequest request, List<ElectableReplica> replicas, long nowMs) {
         Peer peer = peers.get(request.suspectId());
         if (peer == null || (peer.heartbeats.mayBeAlive(nowMs) && !peer.restarted)) {
             return PreVoteResponse.suspectIsAlive();
         }
         peer.election.observe(replicas, nowMs);
-        return new PreVoteResponse(false, peer.election.answerPreVote(request, nowMs));
+        return new PreVoteResponse(false, peer.election.handlePreVote(request, nowMs));
     }
 
     /** Returns the state of each monitored node, in the order of node ids. */

@@ -104,7 +104,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
      * Probes a node, which detects a crash sooner than missing heartbeats do. Completes with false if the connection is
      * broken, and with true after a response or a timeout, because a timeout proves nothing.
      */
-    public CompletableFuture<Boolean> answers(int node) {
+    public CompletableFuture<Boolean> isResponsive(int node) {
         CompletableFuture<Boolean> probe = new CompletableFuture<>();
         CompletableFuture<Boolean> earlier = probes.putIfAbsent(node, probe);
         if (earlier != null) {
@@ -155,9 +155,9 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     }
 
     /** Handles a pre-vote request of another node. */
-    public CompletableFuture<PreVoteResponse> answerPreVote(PreVoteRequest request) {
+    public CompletableFuture<PreVoteResponse> handlePreVote(PreVoteRequest request) {
         CompletableFuture<PreVoteResponse> response = new CompletableFuture<>();
-        submit(() -> response.complete(detector.answerPreVote(request, replicas.all(), clock.nowMs())));
+        submit(() -> response.complete(detector.handlePreVote(request, replicas.all(), clock.nowMs())));
         return response;
     }
 

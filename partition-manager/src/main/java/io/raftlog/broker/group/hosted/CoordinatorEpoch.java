@@ -125,7 +125,7 @@ final class CoordinatorEpoch implements AutoCloseable {
     /** Ends a producer's transaction, as it was decided. Fails if its end has been reported already. */
     CompletableFuture<Void> endTransaction(long producerId, short producerEpoch, boolean committed) {
         return runtime.scheduleTransactionCompletion(
-                "endTransaction-transaction",
+                "end-transaction",
                 SHARD,
                 producerId,
                 producerEpoch,

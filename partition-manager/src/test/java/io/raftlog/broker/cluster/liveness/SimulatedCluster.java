@@ -188,7 +188,7 @@ final class SimulatedCluster {
 
         private void respond(int other, Member voter) {
             PreVoteResponse response =
-                    voter.detector.answerPreVote(pending.request(), replicas(voter), voter.clock.nowMs());
+                    voter.detector.handlePreVote(pending.request(), replicas(voter), voter.clock.nowMs());
             later(voter.responseDelayMs, () -> {
                 responses.put(other, response);
                 if (responses.keySet().equals(pending.nodes())) {

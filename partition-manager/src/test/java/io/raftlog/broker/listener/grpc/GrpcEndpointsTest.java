@@ -103,7 +103,7 @@ class GrpcEndpointsTest {
         List<String> counted = new CopyOnWriteArrayList<>();
         var meter = new NodeMeter() {
             @Override
-            public void answered(String method, String code) {
+            public void recordResponse(String method, String code) {
                 counted.add(method + " " + code);
             }
         };

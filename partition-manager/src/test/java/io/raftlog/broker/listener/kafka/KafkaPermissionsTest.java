@@ -185,7 +185,7 @@ class KafkaPermissionsTest {
     private KafkaApis apis(Authorizer authorizer) throws NodeStartException {
         var meter = new NodeMeter() {
             @Override
-            public void answered(String method, String code) {
+            public void recordResponse(String method, String code) {
                 counted.add(method);
             }
         };

@@ -74,7 +74,7 @@ final class CompactionQuery {
                 replica.getFirstDirtyOffset(),
                 replica.getTouchableOffset(),
                 replica.getHighWatermark(),
-                replica.getAsked(),
+                replica.getRequested(),
                 replica.getWorking());
     }
 }

@@ -89,12 +89,12 @@ final class GroupDescriptions {
     }
 
     private static Optional<InFlightRecord> inFlight(String topic, MemberProgress progress) {
-        return progress.getOffsetInHand() < 0
+        return progress.getInFlightOffset() < 0
                 ? Optional.empty()
                 : Optional.of(new InFlightRecord(
                         new TopicPartition(topic, progress.getPartition().getPartition()),
-                        progress.getOffsetInHand(),
-                        Duration.ofMillis(progress.getInHandMs())));
+                        progress.getInFlightOffset(),
+                        Duration.ofMillis(progress.getInFlightMs())));
     }
 
     static GroupLag lag(io.raftlog.protocol.v1.GroupLag lag) {

@@ -89,7 +89,7 @@ public final class ServerCommand {
                 throw failure(e);
             }
             Runtime.getRuntime().addShutdownHook(new Thread(node::close, "shutdown"));
-            node.answerClusterHealth(new ClusterCheck(node.address(), config.clusterId())::check);
+            node.serveClusterHealth(new ClusterCheck(node.address(), config.clusterId())::check);
             node.ready().thenRun(() -> announce(config, node, Duration.ofNanos(System.nanoTime() - startNanos)));
             try {
                 node.stopped().get();
