@@ -8,7 +8,7 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.fault.FaultKind;
 import io.raftlog.fault.Testbed;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalClusterException;
 import io.raftlog.tools.cluster.NodeClassPath;
@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Upgrades nodes from the previous version, and rolls them back. That version supports one cluster level less, and
  * refuses the data formats of the current level.
  */
-@Slow("a minute: a cluster whose nodes are restarted five times")
+@LongRunning("minutes of rolling restarts; ClusterLevelTest has the rules of levels in CI")
 class UpgradeTest {
     private static final long SEED = 20_26;
     private static final Duration START_TIMEOUT = Duration.ofMinutes(1);

@@ -63,6 +63,7 @@ class ExamplesTest {
         }
     }
 
+    @LongRunning("a whole ride in real time; RidesProperties runs in CI")
     @Test
     void theRideArrivesAlthoughTheLeaderOfItsPositionsIsKilled(ClusterControl cluster) throws Exception {
         try (var rides = Program.start("rides", cluster.bootstrapServers())) {
