@@ -88,10 +88,17 @@ public final class ModelCoordinator implements CoordinatorClient {
     @Override
     public synchronized CompletableFuture<Boolean> awaitAssignmentChange(MemberProfile member, Duration maxWait) {
         Member known = members.get(member.memberId());
-        if (known == null || known.epoch != groupEpoch) {
+        // A partition may have been released between the member's last heartbeat and this call.
+        if (known == null
+                || known.epoch != groupEpoch
+                || targetOf(member.memberId()).stream().anyMatch(this::isUnassigned)) {
             return CompletableFuture.completedFuture(true);
         }
         return longPolls.computeIfAbsent(member.memberId(), first -> new CompletableFuture<>());
+    }
+
+    private boolean isUnassigned(PartitionId partition) {
+        return members.values().stream().noneMatch(member -> member.assigned.contains(partition));
     }
 
     private void notifyMembers() {
@@ -140,7 +147,7 @@ public final class ModelCoordinator implements CoordinatorClient {
             }
         }
         for (PartitionId each : targetOf(id)) {
-            if (members.values().stream().noneMatch(other -> other.assigned.contains(each))) {
+            if (isUnassigned(each)) {
                 member.assigned.add(each);
             }
         }
