@@ -1,6 +1,5 @@
 package io.raftlog.tools.cli.backup;
 
-import io.raftlog.client.RaftlogClient;
 import io.raftlog.tools.backup.Backup;
 import io.raftlog.tools.bench.Pacer;
 import io.raftlog.tools.cli.command.Progress;
@@ -82,14 +81,13 @@ public final class BackupCommand extends Subcommand {
     private Backup.Result backUp(Path folder) throws Exception {
         Thread onInterrupt = new Thread(
                 () -> say("interrupted; the next backup to " + folder + " resumes from here"), "interrupted");
-        try (RaftlogClient client = connect();
-                Progress progress = Progress.of(stdio(), "backup", "bytes", -1)) {
+        try (Progress progress = Progress.of(stdio(), "backup", "bytes", -1)) {
             for (String topic : topics) {
-                Topics.find(this, client, topic);
+                Topics.find(this, topic);
             }
             Runtime.getRuntime().addShutdownHook(onInterrupt);
             try {
-                return Backup.of(client, folder, Set.copyOf(topics), listener(progress));
+                return Backup.of(client(), folder, Set.copyOf(topics), listener(progress));
             } finally {
                 Runtime.getRuntime().removeShutdownHook(onInterrupt);
             }

@@ -1,6 +1,5 @@
 package io.raftlog.tools.cli.backup;
 
-import io.raftlog.client.RaftlogClient;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.backup.Restore;
 import io.raftlog.tools.backup.Restore.TopicPlan;
@@ -112,22 +111,20 @@ public final class RestoreCommand extends ChangingSubcommand {
 
     @Override
     protected ExitCode run() throws Exception {
-        try (RaftlogClient client = connect()) {
-            Restore restore = new Restore(
-                    client,
-                    stdio().directory().resolve(folder),
-                    new Restore.Options(Set.copyOf(topics), replicas, configs, resume, renames, skipInvalidBatches));
-            List<TopicPlan> planned = restore.plan();
-            if (apply) {
-                apply(restore, planned);
-            }
-            RestoreView view = new RestoreView(
-                    apply,
-                    BackupView.of(restore.backup(), restore.manifest()),
-                    planned.stream().map(RestoreView.Topic::of).toList());
-            output().print(view, it -> it.lines(command() + " --apply"));
-            restore.requireNoRefusals();
+        Restore restore = new Restore(
+                client(),
+                stdio().directory().resolve(folder),
+                new Restore.Options(Set.copyOf(topics), replicas, configs, resume, renames, skipInvalidBatches));
+        List<TopicPlan> planned = restore.plan();
+        if (apply) {
+            apply(restore, planned);
         }
+        RestoreView view = new RestoreView(
+                apply,
+                BackupView.of(restore.backup(), restore.manifest()),
+                planned.stream().map(RestoreView.Topic::of).toList());
+        output().print(view, it -> it.lines(command() + " --apply"));
+        restore.requireNoRefusals();
         return ExitCode.OK;
     }
 

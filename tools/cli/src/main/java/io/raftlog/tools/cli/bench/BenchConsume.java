@@ -1,6 +1,5 @@
 package io.raftlog.tools.cli.bench;
 
-import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.bench.ConsumeBench;
@@ -27,25 +26,22 @@ final class BenchConsume extends BenchSubcommand {
 
     @Override
     protected ExitCode run() throws Exception {
-        try (RaftlogClient client = connect()) {
-            Topic target = ensureTopic(client);
-            int count = target.partitions().size();
-            List<String> parameters = new ArrayList<>(List.of(
-                    "topic " + target.name(),
-                    Units.plural(count, "partition"),
-                    Units.plural(target.replicationFactor(), "replica"),
-                    "1 consumer",
-                    records == Long.MAX_VALUE ? "all records" : "at most " + Units.count(records) + " records"));
-            banner(parameters);
-            ConsumeBench.Result result;
-            try (Progress progress = Progress.of(stdio(), "consume", "records", -1)) {
-                result = new ConsumeBench(client, target).run(records, progress::at);
-            }
-            output().print(
-                            new Report(
-                                    new Parameters(target.name(), count, target.replicationFactor(), records), result),
-                            report -> lines(report.result()));
+        Topic target = ensureTopic(client());
+        int count = target.partitions().size();
+        List<String> parameters = new ArrayList<>(List.of(
+                "topic " + target.name(),
+                Units.plural(count, "partition"),
+                Units.plural(target.replicationFactor(), "replica"),
+                "1 consumer",
+                records == Long.MAX_VALUE ? "all records" : "at most " + Units.count(records) + " records"));
+        banner(parameters);
+        ConsumeBench.Result result;
+        try (Progress progress = Progress.of(stdio(), "consume", "records", -1)) {
+            result = new ConsumeBench(client(), target).run(records, progress::at);
         }
+        output().print(
+                        new Report(new Parameters(target.name(), count, target.replicationFactor(), records), result),
+                        report -> lines(report.result()));
         return ExitCode.OK;
     }
 

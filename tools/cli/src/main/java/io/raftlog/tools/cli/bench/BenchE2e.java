@@ -1,6 +1,5 @@
 package io.raftlog.tools.cli.bench;
 
-import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.bench.EndToEndBench;
@@ -32,26 +31,24 @@ final class BenchE2e extends BenchSubcommand {
             // This many records take half a minute at the default rate.
             options.records = 30_000;
         }
-        try (RaftlogClient client = connect()) {
-            Topic target = ensureTopic(client);
-            Load load = options.load(target.name(), DEFAULT_RATE);
-            BenchLoadOptions.Parameters parameters = BenchLoadOptions.Parameters.of(load, target);
-            banner(parameters.describe());
-            EndToEndBench.Result result;
-            try (Progress progress = Progress.of(stdio(), "e2e", "records", load.records() + load.warmUp())) {
-                result = new EndToEndBench(client, target, load).run(progress::at);
-            }
-            output().print(
-                            new Report(parameters, result),
-                            report -> List.of(Units.count(report.result().records()) + " read · "
-                                    + String.format(
-                                            Locale.ROOT,
-                                            "%,.0f rec/s",
-                                            report.result().recordsPerSecond())
-                                    + " · " + latency(report.result().latencyMs())));
-            if (options.histogram != null) {
-                writeHistogram(options.histogram, result.latencies());
-            }
+        Topic target = ensureTopic(client());
+        Load load = options.load(target.name(), DEFAULT_RATE);
+        BenchLoadOptions.Parameters parameters = BenchLoadOptions.Parameters.of(load, target);
+        banner(parameters.describe());
+        EndToEndBench.Result result;
+        try (Progress progress = Progress.of(stdio(), "e2e", "records", load.records() + load.warmUp())) {
+            result = new EndToEndBench(client(), target, load).run(progress::at);
+        }
+        output().print(
+                        new Report(parameters, result),
+                        report -> List.of(Units.count(report.result().records()) + " read · "
+                                + String.format(
+                                        Locale.ROOT,
+                                        "%,.0f rec/s",
+                                        report.result().recordsPerSecond())
+                                + " · " + latency(report.result().latencyMs())));
+        if (options.histogram != null) {
+            writeHistogram(options.histogram, result.latencies());
         }
         return ExitCode.OK;
     }

@@ -1,6 +1,5 @@
 package io.raftlog.tools.cli.bench;
 
-import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.bench.Load;
@@ -27,21 +26,19 @@ final class BenchProduce extends BenchSubcommand {
     @Override
     protected ExitCode run() throws Exception {
         requireWritable(options.histogram);
-        try (RaftlogClient client = connect()) {
-            Topic target = ensureTopic(client);
-            Load load = options.load(target.name(), 0);
-            BenchLoadOptions.Parameters parameters = BenchLoadOptions.Parameters.of(load, target);
-            banner(parameters.describe());
-            ProduceResult result;
-            try (Progress progress = Progress.of(stdio(), "produce", "records", load.records())) {
-                result = new ProduceBench(client, load).run(progress::at);
-            }
-            output().print(new Report(parameters, result), report -> lines(report.result()));
-            if (options.histogram != null) {
-                writeHistogram(options.histogram, result.latencies());
-            }
-            return result.failed() == 0 ? ExitCode.OK : ExitCode.FAILED;
+        Topic target = ensureTopic(client());
+        Load load = options.load(target.name(), 0);
+        BenchLoadOptions.Parameters parameters = BenchLoadOptions.Parameters.of(load, target);
+        banner(parameters.describe());
+        ProduceResult result;
+        try (Progress progress = Progress.of(stdio(), "produce", "records", load.records())) {
+            result = new ProduceBench(client(), load).run(progress::at);
         }
+        output().print(new Report(parameters, result), report -> lines(report.result()));
+        if (options.histogram != null) {
+            writeHistogram(options.histogram, result.latencies());
+        }
+        return result.failed() == 0 ? ExitCode.OK : ExitCode.FAILED;
     }
 
     private static List<String> lines(ProduceResult result) {

@@ -1,16 +1,13 @@
 package io.raftlog.tools.cli.cluster;
 
-import io.raftlog.client.RaftlogClient;
-import io.raftlog.client.admin.Admin;
-import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.Placement;
+import io.raftlog.client.admin.ReplicaMove;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.ExitCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -28,9 +25,7 @@ public final class ClusterCommand {
     static final class Info extends Subcommand {
         @Override
         protected ExitCode run() throws Exception {
-            try (RaftlogClient client = connect()) {
-                output().print(ClusterView.of(await(client.admin().describeCluster())), ClusterView::lines);
-            }
+            output().print(ClusterView.of(await(admin().describeCluster())), ClusterView::lines);
             return ExitCode.OK;
         }
     }
@@ -58,32 +53,20 @@ public final class ClusterCommand {
 
         /** Returns the first healthy result, or the last one before the deadline. Throws if no node responded. */
         private HealthView awaitHealthy(long deadline) throws Exception {
-            @Nullable RaftlogClient client = null;
-            try {
-                while (true) {
-                    boolean last = System.nanoTime() >= deadline;
-                    try {
-                        client = client == null ? connect() : client;
-                        HealthView health = check(client.admin());
-                        if (health.healthy() || last) {
-                            return health;
-                        }
-                    } catch (RaftlogException | ExecutionException e) {
-                        if (last) {
-                            throw e;
-                        }
+            while (true) {
+                boolean last = System.nanoTime() >= deadline;
+                try {
+                    HealthView health = HealthView.of(await(admin().describeCluster()), await(admin().listTopics()));
+                    if (health.healthy() || last) {
+                        return health;
                     }
-                    Thread.sleep(POLL_INTERVAL_MS);
+                } catch (RaftlogException | ExecutionException e) {
+                    if (last) {
+                        throw e;
+                    }
                 }
-            } finally {
-                if (client != null) {
-                    client.close();
-                }
+                Thread.sleep(POLL_INTERVAL_MS);
             }
-        }
-
-        private HealthView check(Admin admin) throws Exception {
-            return HealthView.of(await(admin.describeCluster()), await(admin.listTopics()));
         }
     }
 
@@ -96,21 +79,16 @@ public final class ClusterCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            try (RaftlogClient client = connect()) {
-                Placement placement = client.admin().placement();
-                List<MoveView> moves =
-                        MoveView.of(await(placement.evenOut(apply ? ChangeMode.APPLY : ChangeMode.DRY_RUN)));
-                output().print(
-                                moves,
-                                it -> report(
-                                        it,
-                                        "moving",
-                                        "nothing to move: replicas and leaders are balanced",
-                                        !apply,
-                                        "raftlog cluster rebalance --apply"));
-                if (apply) {
-                    awaitMoves(placement, "rebalancing", it -> moving(it.moves(), moves));
-                }
+            Placement placement = admin().placement();
+            List<ReplicaMove> moves = await(placement.evenOut(mode(!apply)));
+            printMoves(
+                    moves,
+                    "moving",
+                    "nothing to move: replicas and leaders are balanced",
+                    !apply,
+                    "raftlog cluster rebalance --apply");
+            if (apply) {
+                awaitMoves(placement, "rebalancing", it -> moving(it.moves(), moves));
             }
             return ExitCode.OK;
         }

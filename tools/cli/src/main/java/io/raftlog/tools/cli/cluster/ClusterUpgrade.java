@@ -1,6 +1,5 @@
 package io.raftlog.tools.cli.cluster;
 
-import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
@@ -95,12 +94,10 @@ final class ClusterUpgrade extends ChangingSubcommand {
 
     @Override
     protected ExitCode run() throws Exception {
-        try (RaftlogClient client = connect()) {
-            if (apply) {
-                await(client.admin().raiseLevel());
-            }
-            output().print(UpgradeView.of(await(client.admin().describeCluster())), UpgradeView::lines);
+        if (apply) {
+            await(admin().raiseLevel());
         }
+        output().print(UpgradeView.of(await(admin().describeCluster())), UpgradeView::lines);
         return ExitCode.OK;
     }
 }

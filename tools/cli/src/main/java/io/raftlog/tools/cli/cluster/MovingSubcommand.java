@@ -8,10 +8,13 @@ import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Progress;
 import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.cli.output.Table;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Option;
 
 /** A command that moves replicas and can wait for the end of the moves. */
@@ -57,28 +60,39 @@ abstract class MovingSubcommand extends ChangingSubcommand {
         }
     }
 
-    /** The table output of a plan, or of the moves that were started. */
-    final List<String> report(List<MoveView> moves, String started, String none, boolean planned, String apply) {
-        if (moves.isEmpty()) {
-            return List.of(none);
-        }
+    /**
+     * Prints a plan, or the moves that were started.
+     *
+     * @param apply the command that starts the planned moves
+     */
+    final void printMoves(List<ReplicaMove> moves, String started, String none, boolean planned, String apply) {
         List<String> lines = new ArrayList<>();
-        lines.add(
-                planned
-                        ? "plan (nothing changed yet)   " + Units.plural(moves.size(), "partition")
-                        : started + "   " + Units.plural(moves.size(), "partition"));
-        lines.addAll(MoveView.lines(moves));
+        lines.add((planned ? "plan (nothing changed yet)" : started) + "   " + Units.plural(moves.size(), "partition"));
+        lines.addAll(table(moves));
         if (planned) {
             lines.add("apply:  " + apply);
         }
-        return lines;
+        output().print(moves, it -> it.isEmpty() ? List.of(none) : lines);
     }
 
-    static long moving(List<ReplicaMove> all, List<MoveView> started) {
+    static List<String> table(List<ReplicaMove> moves) {
+        Table table = new Table("PARTITION", "NOW ON", "THEN ON", "STATE");
+        moves.forEach(move -> table.row(move.partition(), nodes(move.from()), nodes(move.to()), state(move)));
+        return table.lines();
+    }
+
+    static String state(ReplicaMove move) {
+        return move.phase().name().toLowerCase(Locale.ROOT);
+    }
+
+    static String nodes(List<Integer> nodeIds) {
+        return nodeIds.stream().map(String::valueOf).collect(Collectors.joining(","));
+    }
+
+    /** How many of the started moves are still in progress. */
+    static long moving(List<ReplicaMove> all, List<ReplicaMove> started) {
         return all.stream()
-                .filter(move -> started.stream()
-                        .anyMatch(own -> own.topic().equals(move.partition().topic())
-                                && own.partition() == move.partition().partition()))
+                .filter(move -> started.stream().anyMatch(own -> own.partition().equals(move.partition())))
                 .count();
     }
 }

@@ -1,12 +1,12 @@
 package io.raftlog.tools.cli.cluster;
 
-import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.NodeChange;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.Placement;
 import io.raftlog.client.admin.PlacementDescription;
+import io.raftlog.client.admin.ReplicaMove;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.ExitCode;
@@ -77,18 +77,15 @@ public final class NodeCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            try (RaftlogClient client = connect()) {
-                PlacementDescription placement =
-                        await(client.admin().placement().describe());
-                Map<Integer, String> versions = await(client.admin().describeCluster()).nodes().stream()
-                        .flatMap(node -> node.status().stream())
-                        .collect(Collectors.toMap(NodeStatus::nodeId, NodeStatus::version));
-                output().print(
-                                placement.nodes().stream()
-                                        .map(node -> NodeView.of(node, placement, versions))
-                                        .toList(),
-                                ListNodes::lines);
-            }
+            PlacementDescription placement = await(admin().placement().describe());
+            Map<Integer, String> versions = await(admin().describeCluster()).nodes().stream()
+                    .flatMap(node -> node.status().stream())
+                    .collect(Collectors.toMap(NodeStatus::nodeId, NodeStatus::version));
+            output().print(
+                            placement.nodes().stream()
+                                    .map(node -> NodeView.of(node, placement, versions))
+                                    .toList(),
+                            ListNodes::lines);
             return ExitCode.OK;
         }
 
@@ -119,23 +116,18 @@ public final class NodeCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            try (RaftlogClient client = connect()) {
-                Placement placement = client.admin().placement();
-                List<MoveView> moves = MoveView.of(await(
-                        placement.changeNode(node, NodeChange.DRAIN, dryRun ? ChangeMode.DRY_RUN : ChangeMode.APPLY)));
-                output().print(
-                                moves,
-                                it -> report(
-                                        it,
-                                        "draining node " + node,
-                                        "node " + node + " has no replicas that are not moving already",
-                                        dryRun,
-                                        "raftlog node drain " + node));
-                if (!dryRun) {
-                    awaitMoves(placement, "draining node " + node, it -> replicas(it, node));
-                    if (wait) {
-                        say("node " + node + " has no replicas any more; remove it:  raftlog node remove " + node);
-                    }
+            Placement placement = admin().placement();
+            List<ReplicaMove> moves = await(placement.changeNode(node, NodeChange.DRAIN, mode(dryRun)));
+            printMoves(
+                    moves,
+                    "draining node " + node,
+                    "node " + node + " has no replicas that are not moving already",
+                    dryRun,
+                    "raftlog node drain " + node);
+            if (!dryRun) {
+                awaitMoves(placement, "draining node " + node, it -> replicas(it, node));
+                if (wait) {
+                    say("node " + node + " has no replicas any more; remove it:  raftlog node remove " + node);
                 }
             }
             return ExitCode.OK;
@@ -169,16 +161,14 @@ public final class NodeCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            try (RaftlogClient client = connect()) {
-                Placement placement = client.admin().placement();
-                await(placement.changeNode(node, NodeChange.UNDRAIN, dryRun ? ChangeMode.DRY_RUN : ChangeMode.APPLY));
-                output().print(
-                                new UndrainedNode(node, dryRun ? state(await(placement.describe())) : "active"),
-                                it -> List.of(
-                                        "node " + it.node() + (dryRun ? " would take" : " takes") + " replicas again"));
-                if (!dryRun) {
-                    say("next:  raftlog cluster rebalance");
-                }
+            Placement placement = admin().placement();
+            await(placement.changeNode(node, NodeChange.UNDRAIN, mode(dryRun)));
+            output().print(
+                            new UndrainedNode(node, dryRun ? state(await(placement.describe())) : "active"),
+                            it -> List.of(
+                                    "node " + it.node() + (dryRun ? " would take" : " takes") + " replicas again"));
+            if (!dryRun) {
+                say("next:  raftlog cluster rebalance");
             }
             return ExitCode.OK;
         }
@@ -206,24 +196,22 @@ public final class NodeCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            try (RaftlogClient client = connect()) {
-                ClusterDescription cluster = await(client.admin().describeCluster());
-                int next = cluster.nodes().stream()
-                                .mapToInt(ClusterDescription.Node::nodeId)
-                                .max()
-                                .orElse(0)
-                        + 1;
-                JoinView join = new JoinView(
-                        next,
-                        List.of(
-                                "cluster.id=" + cluster.clusterId(),
-                                "node.id=" + next,
-                                "data.dir=<an empty directory>",
-                                "listen=<host:port for clients>",
-                                "raft.listen=<host:port for nodes>",
-                                "cluster.nodes=<as the other nodes have it>"));
-                output().print(join, Add::lines);
-            }
+            ClusterDescription cluster = await(admin().describeCluster());
+            int next = cluster.nodes().stream()
+                            .mapToInt(ClusterDescription.Node::nodeId)
+                            .max()
+                            .orElse(0)
+                    + 1;
+            JoinView join = new JoinView(
+                    next,
+                    List.of(
+                            "cluster.id=" + cluster.clusterId(),
+                            "node.id=" + next,
+                            "data.dir=<an empty directory>",
+                            "listen=<host:port for clients>",
+                            "raft.listen=<host:port for nodes>",
+                            "cluster.nodes=<as the other nodes have it>"));
+            output().print(join, Add::lines);
             return ExitCode.OK;
         }
 
@@ -253,30 +241,26 @@ public final class NodeCommand {
         @Override
         protected ExitCode run() throws Exception {
             NodeChange change = dead ? NodeChange.REMOVE_WITH_REPLICAS : NodeChange.REMOVE;
-            try (RaftlogClient client = connect()) {
-                Placement placement = client.admin().placement();
-                List<MoveView> moves = MoveView.of(await(placement.changeNode(node, change, ChangeMode.DRY_RUN)));
-                if (!dryRun) {
-                    confirm("This removes node " + node + " from the cluster.", String.valueOf(node));
-                    moves = MoveView.of(await(placement.changeNode(node, change, ChangeMode.APPLY)));
-                }
-                output().print(
-                                moves,
-                                it -> report(
-                                        it,
-                                        "node " + node + " is removed once its replicas are on other nodes",
-                                        (dryRun ? "would remove" : "removed") + " node " + node,
-                                        dryRun,
-                                        "raftlog node remove " + node + (dead ? " --dead" : "")));
-                if (!dryRun) {
-                    awaitMoves(
-                            placement,
-                            "removing node " + node,
-                            it -> it.nodes().stream()
-                                    .filter(member -> member.nodeId() == node)
-                                    .mapToLong(member -> Math.max(1, member.replicas()))
-                                    .sum());
-                }
+            Placement placement = admin().placement();
+            List<ReplicaMove> moves = await(placement.changeNode(node, change, ChangeMode.DRY_RUN));
+            if (!dryRun) {
+                confirm("This removes node " + node + " from the cluster.", String.valueOf(node));
+                moves = await(placement.changeNode(node, change, ChangeMode.APPLY));
+            }
+            printMoves(
+                    moves,
+                    "node " + node + " is removed once its replicas are on other nodes",
+                    (dryRun ? "would remove" : "removed") + " node " + node,
+                    dryRun,
+                    "raftlog node remove " + node + (dead ? " --dead" : ""));
+            if (!dryRun) {
+                awaitMoves(
+                        placement,
+                        "removing node " + node,
+                        it -> it.nodes().stream()
+                                .filter(member -> member.nodeId() == node)
+                                .mapToLong(member -> Math.max(1, member.replicas()))
+                                .sum());
             }
             return ExitCode.OK;
         }

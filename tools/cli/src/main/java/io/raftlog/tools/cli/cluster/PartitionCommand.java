@@ -1,7 +1,5 @@
 package io.raftlog.tools.cli.cluster;
 
-import io.raftlog.client.RaftlogClient;
-import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.Placement;
 import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.ReplicaMove;
@@ -15,7 +13,6 @@ import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cli.output.Table;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -52,18 +49,15 @@ public final class PartitionCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            try (RaftlogClient client = connect()) {
-                PlacementDescription placement =
-                        await(client.admin().placement().describe());
-                List<PartitionView> partitions = new ArrayList<>();
-                for (Topic topic : await(client.admin().listTopics())) {
-                    topic.partitions().stream()
-                            .map(partition -> view(topic, partition, placement))
-                            .filter(view -> !moving || view.target() != null)
-                            .forEach(partitions::add);
-                }
-                output().print(partitions, ListPartitions::lines);
+            PlacementDescription placement = await(admin().placement().describe());
+            List<PartitionView> partitions = new ArrayList<>();
+            for (Topic topic : await(admin().listTopics())) {
+                topic.partitions().stream()
+                        .map(partition -> view(topic, partition, placement))
+                        .filter(view -> !moving || view.target() != null)
+                        .forEach(partitions::add);
             }
+            output().print(partitions, ListPartitions::lines);
             return ExitCode.OK;
         }
 
@@ -78,7 +72,7 @@ public final class PartitionCommand {
                     partition.leader().isPresent() ? partition.leader().getAsInt() : null,
                     partition.replicas(),
                     move.map(ReplicaMove::to).orElse(null),
-                    move.map(it -> it.phase().name().toLowerCase(Locale.ROOT)).orElse("settled"));
+                    move.map(MovingSubcommand::state).orElse("settled"));
         }
 
         private static List<String> lines(List<PartitionView> partitions) {
@@ -86,8 +80,8 @@ public final class PartitionCommand {
             partitions.forEach(it -> table.row(
                     it.topic() + "/" + it.partition(),
                     it.leader() == null ? "-" : it.leader(),
-                    MoveView.nodes(it.replicas()),
-                    it.target() == null ? "-" : MoveView.nodes(it.target()),
+                    MovingSubcommand.nodes(it.replicas()),
+                    it.target() == null ? "-" : MovingSubcommand.nodes(it.target()),
                     it.state()));
             return table.lines();
         }
@@ -114,21 +108,16 @@ public final class PartitionCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            try (RaftlogClient client = connect()) {
-                Placement placement = client.admin().placement();
-                List<MoveView> moves = MoveView.of(await(placement.move(
-                        List.of(new ReplicaTarget(partition, nodes)), dryRun ? ChangeMode.DRY_RUN : ChangeMode.APPLY)));
-                output().print(
-                                moves,
-                                it -> report(
-                                        it,
-                                        "moving",
-                                        partition + " is on these nodes, or moving to them, already",
-                                        dryRun,
-                                        "raftlog partition move " + partition + " --to " + MoveView.nodes(nodes)));
-                if (!dryRun) {
-                    awaitMoves(placement, "moving", it -> moving(it.moves(), moves));
-                }
+            Placement placement = admin().placement();
+            List<ReplicaMove> moves = await(placement.move(List.of(new ReplicaTarget(partition, nodes)), mode(dryRun)));
+            printMoves(
+                    moves,
+                    "moving",
+                    partition + " is on these nodes, or moving to them, already",
+                    dryRun,
+                    "raftlog partition move " + partition + " --to " + nodes(nodes));
+            if (!dryRun) {
+                awaitMoves(placement, "moving", it -> moving(it.moves(), moves));
             }
             return ExitCode.OK;
         }
@@ -153,33 +142,31 @@ public final class PartitionCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            try (RaftlogClient client = connect()) {
-                Placement placement = client.admin().placement();
-                if (dryRun) {
-                    Topics.requirePartition(Topics.find(this, client, partition.topic()), partition.partition());
-                    output().print(inProgress(await(placement.describe())), this::wouldCancel);
-                    return ExitCode.OK;
-                }
-                await(placement.cancelMove(partition));
-                output().print(
-                                new CancelledMove(partition.topic(), partition.partition(), true),
-                                it -> List.of("the move of " + partition + " is cancelled"));
+            Placement placement = admin().placement();
+            if (dryRun) {
+                Topics.requirePartition(Topics.find(this, partition.topic()), partition.partition());
+                output().print(inProgress(await(placement.describe())), this::wouldCancel);
+                return ExitCode.OK;
             }
+            await(placement.cancelMove(partition));
+            output().print(
+                            new CancelledMove(partition.topic(), partition.partition(), true),
+                            it -> List.of("the move of " + partition + " is cancelled"));
             return ExitCode.OK;
         }
 
-        private List<MoveView> inProgress(PlacementDescription placement) {
-            return MoveView.of(placement.moves().stream()
+        private List<ReplicaMove> inProgress(PlacementDescription placement) {
+            return placement.moves().stream()
                     .filter(move -> move.partition().equals(partition) && move.phase() != ReplicaMove.Phase.REVERTING)
-                    .toList());
+                    .toList();
         }
 
-        private List<String> wouldCancel(List<MoveView> moves) {
+        private List<String> wouldCancel(List<ReplicaMove> moves) {
             if (moves.isEmpty()) {
                 return List.of("no move of " + partition + " is in progress");
             }
             List<String> lines = new ArrayList<>(List.of("would cancel (nothing changed yet)"));
-            lines.addAll(MoveView.lines(moves));
+            lines.addAll(MovingSubcommand.table(moves));
             return lines;
         }
     }

@@ -2,6 +2,8 @@ package io.raftlog.tools.cli.command;
 
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.Admin;
+import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.output.CommandFailure;
@@ -13,12 +15,15 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
@@ -40,14 +45,22 @@ public abstract class Subcommand implements Callable<Integer> {
     @Spec
     protected CommandSpec spec;
 
+    private @Nullable RaftlogClient client;
+
     /** Runs the command. Data goes to {@link #output}, messages to {@link #say}. */
     protected abstract ExitCode run() throws Exception;
 
     @Override
     public final Integer call() throws Exception {
-        ExitCode code = run();
-        stdio().out().flush();
-        return code.number();
+        try {
+            ExitCode code = run();
+            stdio().out().flush();
+            return code.number();
+        } finally {
+            if (client != null) {
+                client.close();
+            }
+        }
     }
 
     protected final Stdio stdio() {
@@ -75,6 +88,15 @@ public abstract class Subcommand implements Callable<Integer> {
         }
     }
 
+    /** Prints a list. In place of an empty table, prints {@code hint} on standard error. */
+    protected final <T> void printList(List<T> rows, Function<List<T>, List<String>> table, String hint) {
+        if (rows.isEmpty() && global().output.isText()) {
+            say(hint);
+        } else {
+            output().print(rows, table);
+        }
+    }
+
     /** Sets the log level unless {@code -v} did. For commands that inject faults, where client warnings are expected. */
     protected static void logOnly(String level) {
         // The property has an effect only if it is set before the first logger is created.
@@ -83,8 +105,20 @@ public abstract class Subcommand implements Callable<Integer> {
         }
     }
 
-    protected RaftlogClient connect() {
-        return RaftlogClient.connect(clientConfig());
+    /** Connects on the first call. The client is closed when the command ends. */
+    protected final RaftlogClient client() {
+        if (client == null) {
+            client = RaftlogClient.connect(clientConfig());
+        }
+        return client;
+    }
+
+    public final Admin admin() {
+        return client().admin();
+    }
+
+    protected static ChangeMode mode(boolean dryRun) {
+        return dryRun ? ChangeMode.DRY_RUN : ChangeMode.APPLY;
     }
 
     protected final ClientConfig clientConfig() {

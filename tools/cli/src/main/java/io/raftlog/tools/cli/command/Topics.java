@@ -1,6 +1,5 @@
 package io.raftlog.tools.cli.command;
 
-import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.metadata.DidYouMean;
 import io.raftlog.protocol.ErrorCode;
@@ -12,8 +11,8 @@ import java.util.List;
 public final class Topics {
     private Topics() {}
 
-    public static Topic find(Subcommand command, RaftlogClient client, String name) throws Exception {
-        List<Topic> all = command.await(client.admin().listTopics());
+    public static Topic find(Subcommand command, String name) throws Exception {
+        List<Topic> all = command.await(command.admin().listTopics());
         return all.stream()
                 .filter(topic -> topic.name().equals(name))
                 .findFirst()

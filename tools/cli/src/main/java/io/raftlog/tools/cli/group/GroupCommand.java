@@ -1,18 +1,207 @@
 package io.raftlog.tools.cli.group;
 
+import io.raftlog.client.admin.GroupDescription;
+import io.raftlog.client.admin.GroupLag;
+import io.raftlog.client.admin.GroupListing;
+import io.raftlog.client.admin.GroupRebalance;
+import io.raftlog.client.admin.OffsetReset;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
+import io.raftlog.tools.cli.command.ChangingSubcommand;
+import io.raftlog.tools.cli.command.Subcommand;
+import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.cli.output.Table;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 @Command(
         name = "group",
         description = "Show consumer groups, reset their offsets, delete them.",
         subcommands = {
-            GroupList.class,
-            GroupDescribe.class,
+            GroupCommand.ListGroups.class,
+            GroupCommand.Describe.class,
             GroupLagCommand.class,
-            GroupMembers.class,
-            GroupHistory.class,
+            GroupCommand.Members.class,
+            GroupCommand.History.class,
             GroupResetOffsets.class,
-            GroupUndo.class,
-            GroupDelete.class
+            GroupCommand.Undo.class,
+            GroupCommand.Delete.class
         })
-public final class GroupCommand {}
+public final class GroupCommand {
+    @Command(name = "list", description = "List all consumer groups.")
+    static final class ListGroups extends Subcommand {
+        @Override
+        protected ExitCode run() throws Exception {
+            List<GroupListing> groups = await(admin().listGroups());
+            printList(
+                    groups,
+                    ListGroups::table,
+                    "no groups yet; be the first member of one:  raftlog consume TOPIC -g GROUP");
+            return ExitCode.OK;
+        }
+
+        private static List<String> table(List<GroupListing> groups) {
+            Table table = new Table("GROUP", "STATE", "MEMBERS");
+            groups.forEach(group -> table.row(Names.shellWord(group.groupId()), group.state(), group.members()));
+            return table.lines();
+        }
+    }
+
+    @Command(
+            name = "describe",
+            description = "Show a group: which member reads which partition, how far it is behind, and why.")
+    static final class Describe extends Subcommand {
+        @Parameters(paramLabel = "GROUP", description = "Its id.")
+        String group;
+
+        @Override
+        protected ExitCode run() throws Exception {
+            CompletableFuture<GroupDescription> described = admin().describeGroup(group);
+            CompletableFuture<GroupLag> lag = admin().groupLag(group);
+            GroupView view = GroupView.of(Groups.await(this, group, described), Groups.await(this, group, lag));
+            output().print(view, GroupView::lines);
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(name = "members", description = "Show a group's members, their hosts and their partitions.")
+    static final class Members extends Subcommand {
+        @Parameters(paramLabel = "GROUP", description = "Its id.")
+        String group;
+
+        @Override
+        protected ExitCode run() throws Exception {
+            List<GroupView.Member> members = Groups.await(this, group, admin().describeGroup(group)).members().stream()
+                    .map(GroupView.Member::of)
+                    .toList();
+            printList(
+                    members,
+                    this::table,
+                    "no running members; start one:  raftlog consume TOPIC -g " + Names.shellWord(group));
+            return ExitCode.OK;
+        }
+
+        private List<String> table(List<GroupView.Member> members) {
+            Table table = output().isWide()
+                    ? new Table("MEMBER", "HOST", "EPOCH", "PARTITIONS", "TARGET", "QUIET", "ID", "SUBSCRIPTION")
+                    : new Table("MEMBER", "HOST", "EPOCH", "PARTITIONS", "TARGET", "QUIET");
+            for (GroupView.Member each : members) {
+                GroupDescription.Member member = each.member();
+                List<Object> row = new ArrayList<>(List.of(
+                        each.name(),
+                        member.host(),
+                        member.epoch(),
+                        member.assigned().size(),
+                        member.target().size(),
+                        Groups.duration(member.quiet())));
+                if (output().isWide()) {
+                    row.add(member.memberId());
+                    row.add(member.pattern().orElse(String.join(",", member.topics())));
+                }
+                table.row(row.toArray());
+            }
+            return table.lines();
+        }
+    }
+
+    @Command(name = "history", description = "Show a group's rebalances and their causes, newest first.")
+    static final class History extends Subcommand {
+        @Parameters(paramLabel = "GROUP", description = "Its id.")
+        String group;
+
+        @Option(
+                names = {"-n", "--num"},
+                paramLabel = "COUNT",
+                description = "The most rebalances to show. Default: all that are kept.")
+        int limit;
+
+        @Override
+        protected ExitCode run() throws Exception {
+            List<GroupRebalance> history = Groups.await(this, group, admin().groupHistory(group, limit));
+            output().print(history, History::table);
+            return ExitCode.OK;
+        }
+
+        private static List<String> table(List<GroupRebalance> history) {
+            Table table = new Table("AT", "EPOCH", "CAUSE", "MEMBERS", "MOVED", "SETTLED AFTER", "WHAT");
+            for (GroupRebalance each : history) {
+                table.row(
+                        each.at(),
+                        each.epoch(),
+                        each.cause(),
+                        each.members(),
+                        each.partitionsMoved() < 0 ? "-" : each.partitionsMoved(),
+                        Groups.duration(each.settledAfter()),
+                        each.detail());
+            }
+            return table.lines();
+        }
+    }
+
+    @Command(
+            name = "undo",
+            description = "Restore the offsets from before the last reset. Shows the changes; --apply makes them.")
+    static final class Undo extends ChangingSubcommand {
+        @Parameters(paramLabel = "GROUP", description = "Its id.")
+        String group;
+
+        @Option(names = "--apply", description = "Do it.")
+        boolean apply;
+
+        @Override
+        protected ExitCode run() throws Exception {
+            OffsetReset undone = Groups.await(this, group, admin().undoReset(group, mode(!apply)));
+            String of = undone.undoneResetAt().map(at -> "the reset of " + at).orElse("the last reset");
+            output().print(
+                            undone,
+                            result -> new OffsetResetView(result)
+                                    .lines(
+                                            apply
+                                                    ? "undone: " + of
+                                                    : "apply:  raftlog group undo " + Names.shellWord(group)
+                                                            + " --apply      (undoes " + of + ")"));
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(name = "delete", description = "Delete a group without members, with its offsets and its history.")
+    static final class Delete extends ChangingSubcommand {
+        @Parameters(paramLabel = "GROUP", description = "Its id.")
+        String group;
+
+        @Option(names = "--dry-run", description = "Only check whether it could be deleted.")
+        boolean dryRun;
+
+        /** The command's output with {@code -o json}. */
+        private record Deleted(String groupId, boolean deleted) {}
+
+        @Override
+        protected ExitCode run() throws Exception {
+            // An unknown group is reported before the user is asked to confirm.
+            GroupDescription found = Groups.await(this, group, admin().describeGroup(group));
+            requireEmpty(found);
+            if (!dryRun) {
+                confirm("This deletes the committed offsets of group " + group + ".", group);
+                Groups.await(this, group, admin().deleteGroup(group));
+            }
+            output().print(
+                            new Deleted(group, !dryRun),
+                            view -> List.of((dryRun ? "would delete group " : "deleted group ") + view.groupId()));
+            return ExitCode.OK;
+        }
+
+        private void requireEmpty(GroupDescription found) {
+            if (!found.members().isEmpty()) {
+                throw CommandFailure.of(
+                        ErrorCode.GROUP_NOT_EMPTY,
+                        "group \"" + group + "\" has running members",
+                        "stop them; list them: raftlog group members " + Names.shellWord(group));
+            }
+        }
+    }
+}

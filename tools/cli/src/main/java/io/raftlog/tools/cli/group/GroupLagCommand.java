@@ -1,6 +1,5 @@
 package io.raftlog.tools.cli.group;
 
-import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.error.RefusedException;
@@ -35,30 +34,27 @@ final class GroupLagCommand extends Subcommand {
 
     @Override
     protected ExitCode run() throws Exception {
-        try (RaftlogClient client = connect()) {
-            if (group != null) {
-                GroupLag lag = Groups.await(this, client, group, client.admin().groupLag(group));
-                output().print(lag, GroupLagCommand::ofOne);
-                return ExitCode.OK;
-            }
-            Map<String, CompletableFuture<GroupLag>> requests = new LinkedHashMap<>();
-            for (GroupListing each : await(client.admin().listGroups())) {
-                requests.put(each.groupId(), client.admin().groupLag(each.groupId()));
-            }
-            List<GroupLag> all = new ArrayList<>();
-            for (CompletableFuture<GroupLag> each : requests.values()) {
-                try {
-                    all.add(await(each));
-                } catch (ExecutionException e) {
-                    // A group may have expired, or been deleted, since it was listed.
-                    if (!(e.getCause() instanceof RefusedException refused
-                            && refused.code() == ErrorCode.UNKNOWN_GROUP)) {
-                        throw e;
-                    }
+        if (group != null) {
+            GroupLag lag = Groups.await(this, group, admin().groupLag(group));
+            output().print(lag, GroupLagCommand::ofOne);
+            return ExitCode.OK;
+        }
+        Map<String, CompletableFuture<GroupLag>> requests = new LinkedHashMap<>();
+        for (GroupListing each : await(admin().listGroups())) {
+            requests.put(each.groupId(), admin().groupLag(each.groupId()));
+        }
+        List<GroupLag> all = new ArrayList<>();
+        for (CompletableFuture<GroupLag> each : requests.values()) {
+            try {
+                all.add(await(each));
+            } catch (ExecutionException e) {
+                // A group may have expired, or been deleted, since it was listed.
+                if (!(e.getCause() instanceof RefusedException refused && refused.code() == ErrorCode.UNKNOWN_GROUP)) {
+                    throw e;
                 }
             }
-            output().print(all, GroupLagCommand::ofAll);
         }
+        output().print(all, GroupLagCommand::ofAll);
         return ExitCode.OK;
     }
 

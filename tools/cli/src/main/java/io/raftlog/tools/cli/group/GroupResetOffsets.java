@@ -1,7 +1,5 @@
 package io.raftlog.tools.cli.group;
 
-import io.raftlog.client.RaftlogClient;
-import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.OffsetReset;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
@@ -69,14 +67,8 @@ final class GroupResetOffsets extends ChangingSubcommand {
     protected ExitCode run() throws Exception {
         OffsetReset.Target target = target();
         OffsetReset.Scope scope = scope();
-        try (RaftlogClient client = connect()) {
-            OffsetReset reset = Groups.await(
-                    this,
-                    client,
-                    group,
-                    client.admin().resetOffsets(group, scope, target, apply ? ChangeMode.APPLY : ChangeMode.DRY_RUN));
-            output().print(reset, result -> new OffsetResetView(result).lines(next(result)));
-        }
+        OffsetReset reset = Groups.await(this, group, admin().resetOffsets(group, scope, target, mode(!apply)));
+        output().print(reset, result -> new OffsetResetView(result).lines(next(result)));
         return ExitCode.OK;
     }
 

@@ -1,6 +1,5 @@
 package io.raftlog.tools.cli.group;
 
-import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.error.RefusedException;
@@ -25,15 +24,14 @@ final class Groups {
     private Groups() {}
 
     /** Waits for the response. An unknown group is reported with similar names. */
-    static <T> T await(Subcommand command, RaftlogClient client, String group, CompletableFuture<T> response)
-            throws Exception {
+    static <T> T await(Subcommand command, String group, CompletableFuture<T> response) throws Exception {
         try {
             return command.await(response);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RefusedException refused && refused.code() == ErrorCode.UNKNOWN_GROUP) {
                 throw unknown(
                         group,
-                        command.await(client.admin().listGroups()).stream()
+                        command.await(command.admin().listGroups()).stream()
                                 .map(GroupListing::groupId)
                                 .toList(),
                         command.bootstrapServers());

@@ -4,10 +4,12 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.EnumNamingStrategies;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.annotation.EnumNaming;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
@@ -15,6 +17,7 @@ import com.fasterxml.jackson.databind.util.NameTransformer;
 import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.OffsetReset;
+import io.raftlog.client.admin.ReplicaMove;
 import io.raftlog.model.TopicPartition;
 import java.io.IOException;
 import java.time.Duration;
@@ -52,7 +55,20 @@ final class SdkJsonModule extends SimpleModule {
         Object to();
     }
 
+    interface ReplicaMoveFields {
+        @JsonUnwrapped
+        TopicPartition partition();
+
+        @JsonProperty("state")
+        Object phase();
+    }
+
+    @EnumNaming(EnumNamingStrategies.LowerCaseStrategy.class)
+    interface LowerCase {}
+
     SdkJsonModule() {
+        setMixInAnnotation(ReplicaMove.class, ReplicaMoveFields.class);
+        setMixInAnnotation(ReplicaMove.Phase.class, LowerCase.class);
         setMixInAnnotation(GroupLag.Partition.class, LagFields.class);
         setMixInAnnotation(OffsetReset.Move.class, MoveFields.class);
         setSerializerModifier(new DurationFields());

@@ -2,7 +2,6 @@ package io.raftlog.tools.cli.records;
 
 import io.raftlog.client.Consumer;
 import io.raftlog.client.ConsumerRecord;
-import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.error.OffsetOutOfRangeException;
@@ -101,10 +100,9 @@ public final class ConsumeCommand extends Subcommand {
         if (group != null) {
             return runInGroup(group, printer);
         }
-        try (RaftlogClient client = connect();
-                Consumer<byte[], byte[]> consumer =
-                        client.consumer(Serdes.bytes(), Serdes.bytes()).build()) {
-            List<TopicPartition> selected = selected(Topics.find(this, client, topic));
+        try (Consumer<byte[], byte[]> consumer =
+                client().consumer(Serdes.bytes(), Serdes.bytes()).build()) {
+            List<TopicPartition> selected = selected(Topics.find(this, topic));
             ReadingRange range =
                     ReadingRange.resolve(consumer, selected, fromBeginning ? new LogPosition.Start() : from, end());
             consumer.assign(selected);
@@ -129,10 +127,10 @@ public final class ConsumeCommand extends Subcommand {
                     "-g reads the partitions that the group assigns; -p and --to cannot be combined with it",
                     "leave one of them out");
         }
-        try (RaftlogClient client = connect()) {
-            Topic found = Topics.find(this, client, topic);
+        try {
+            Topic found = Topics.find(this, topic);
             new GroupConsumeLoop(groupId, found, fromBeginning ? new LogPosition.Start() : from, exitAtEnd, count)
-                    .run(client, stdio().out(), printer);
+                    .run(client(), stdio().out(), printer);
         } catch (OffsetOutOfRangeException e) {
             throw CommandFailure.of(
                     e.code(),

@@ -121,9 +121,8 @@ public final class ProduceCommand extends Subcommand {
                 headers.stream().map(ProduceCommand::header).toList();
         InputRecords.Parser parser = parser();
         long startNanos = System.nanoTime();
-        try (Lines lines = open();
-                RaftlogClient client = connect()) {
-            Topic found = Topics.find(this, client, topic);
+        try (Lines lines = open()) {
+            Topic found = Topics.find(this, topic);
             if (partition != null) {
                 Topics.requirePartition(found, partition);
             }
@@ -134,7 +133,7 @@ public final class ProduceCommand extends Subcommand {
                     chunk.forEach(report::sent);
                 }
             } else {
-                send(client, records, parsedHeaders, report);
+                send(client(), records, parsedHeaders, report);
             }
             report.finish(output(), Duration.ofNanos(System.nanoTime() - startNanos), dryRun);
         }

@@ -1,6 +1,5 @@
 package io.raftlog.tools.cli.topic;
 
-import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.TransactionListing;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.model.TopicPartition;
@@ -24,9 +23,9 @@ record LongTransaction(String id, long ageMs, List<Integer> partitions) {
      * The topic's long-running transactions. Returns none if transactions cannot be listed, so that {@code topic
      * describe} still succeeds.
      */
-    static List<LongTransaction> of(Subcommand command, RaftlogClient client, String topic) throws Exception {
+    static List<LongTransaction> of(Subcommand command, String topic) throws Exception {
         try {
-            return of(command.await(client.admin().listTransactions()), topic);
+            return of(command.await(command.admin().listTransactions()), topic);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RaftlogException) {
                 return List.of();

@@ -1,6 +1,5 @@
 package io.raftlog.tools.cli.topic;
 
-import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.Topic;
@@ -68,14 +67,10 @@ public final class TopicCommand {
         @Override
         protected ExitCode run() throws Exception {
             NewTopic newTopic = newTopic();
-            try (RaftlogClient client = connect()) {
-                Topic created =
-                        await(client.admin().createTopic(newTopic, dryRun ? ChangeMode.DRY_RUN : ChangeMode.APPLY));
-                output().print(
-                                created,
-                                it -> List.of(
-                                        (dryRun ? "would create " : "created ") + TopicDescriptionView.heading(it)));
-            }
+            Topic created = await(admin().createTopic(newTopic, mode(dryRun)));
+            output().print(
+                            created,
+                            it -> List.of((dryRun ? "would create " : "created ") + TopicDescriptionView.heading(it)));
             return ExitCode.OK;
         }
 
@@ -94,14 +89,8 @@ public final class TopicCommand {
     static final class ListTopics extends Subcommand {
         @Override
         protected ExitCode run() throws Exception {
-            try (RaftlogClient client = connect()) {
-                List<Topic> topics = await(client.admin().listTopics());
-                if (topics.isEmpty() && output().format().isText()) {
-                    say("no topics yet; create one:  raftlog topic create orders");
-                } else {
-                    output().print(topics, this::table);
-                }
-            }
+            List<Topic> topics = await(admin().listTopics());
+            printList(topics, this::table, "no topics yet; create one:  raftlog topic create orders");
             return ExitCode.OK;
         }
 
@@ -141,13 +130,11 @@ public final class TopicCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            try (RaftlogClient client = connect()) {
-                TopicDescription description = await(client.admin().describeTopic(topic));
-                TopicDescriptionView view = TopicDescriptionView.of(description, FutureRecord.of(client, description));
-                output().print(view, TopicDescriptionView::lines);
-                for (LongTransaction transaction : LongTransaction.of(this, client, topic)) {
-                    transaction.lines().forEach(this::print);
-                }
+            TopicDescription description = await(admin().describeTopic(topic));
+            TopicDescriptionView view = TopicDescriptionView.of(description, FutureRecord.of(client(), description));
+            output().print(view, TopicDescriptionView::lines);
+            for (LongTransaction transaction : LongTransaction.of(this, topic)) {
+                transaction.lines().forEach(this::print);
             }
             return ExitCode.OK;
         }
@@ -192,15 +179,12 @@ public final class TopicCommand {
                         "nothing to change", "name it:  raftlog topic alter " + topic + " -c KEY=VALUE, or -p COUNT");
             }
             TopicChange change = change();
-            try (RaftlogClient client = connect()) {
-                Topic changed =
-                        await(client.admin().alterTopic(change, dryRun ? ChangeMode.DRY_RUN : ChangeMode.APPLY));
-                output().print(
-                                changed,
-                                it -> List.of((dryRun ? "would change " : "changed ")
-                                        + TopicDescriptionView.heading(it)
-                                        + (it.configs().isEmpty() ? "" : " · " + it.configs())));
-            }
+            Topic changed = await(admin().alterTopic(change, mode(dryRun)));
+            output().print(
+                            changed,
+                            it -> List.of((dryRun ? "would change " : "changed ")
+                                    + TopicDescriptionView.heading(it)
+                                    + (it.configs().isEmpty() ? "" : " · " + it.configs())));
             return ExitCode.OK;
         }
 
@@ -234,17 +218,15 @@ public final class TopicCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            try (RaftlogClient client = connect()) {
-                // An unknown topic is reported before the user is asked to confirm.
-                await(client.admin().deleteTopic(topic, ChangeMode.DRY_RUN));
-                if (!dryRun) {
-                    confirm("This deletes the topic " + topic + " and all its records.", topic);
-                    await(client.admin().deleteTopic(topic));
-                }
-                output().print(
-                                new DeletedTopic(topic, !dryRun),
-                                it -> List.of((dryRun ? "would delete " : "deleted ") + it.name()));
+            // An unknown topic is reported before the user is asked to confirm.
+            await(admin().deleteTopic(topic, ChangeMode.DRY_RUN));
+            if (!dryRun) {
+                confirm("This deletes the topic " + topic + " and all its records.", topic);
+                await(admin().deleteTopic(topic));
             }
+            output().print(
+                            new DeletedTopic(topic, !dryRun),
+                            it -> List.of((dryRun ? "would delete " : "deleted ") + it.name()));
             return ExitCode.OK;
         }
     }

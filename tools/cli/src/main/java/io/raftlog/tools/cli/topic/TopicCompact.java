@@ -1,6 +1,5 @@
 package io.raftlog.tools.cli.topic;
 
-import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.CompactionReport;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Progress;
@@ -46,23 +45,20 @@ final class TopicCompact extends ChangingSubcommand {
 
     @Override
     protected ExitCode run() throws Exception {
-        try (RaftlogClient client = connect()) {
-            CompactionReport first = request(client, now && !dryRun);
-            if (now && dryRun) {
-                output().print(CompactionView.of(topic, first, first.done()), view -> withPlan(view.lines()));
-                return ExitCode.OK;
-            }
-            CompactionReport last =
-                    waitTimeout == null ? first : awaitDone(client, first, System.nanoTime() + waitTimeout.toNanos());
-            boolean done = isDone(last, first);
-            output().print(CompactionView.of(topic, last, done), CompactionView::lines);
-            return waitTimeout == null || done ? ExitCode.OK : ExitCode.CHECK_FAILED;
+        CompactionReport first = request(now && !dryRun);
+        if (now && dryRun) {
+            output().print(CompactionView.of(topic, first, first.done()), view -> withPlan(view.lines()));
+            return ExitCode.OK;
         }
+        CompactionReport last =
+                waitTimeout == null ? first : awaitDone(first, System.nanoTime() + waitTimeout.toNanos());
+        boolean done = isDone(last, first);
+        output().print(CompactionView.of(topic, last, done), CompactionView::lines);
+        return waitTimeout == null || done ? ExitCode.OK : ExitCode.CHECK_FAILED;
     }
 
-    private CompactionReport request(RaftlogClient client, boolean compactNow) throws Exception {
-        return await(
-                compactNow ? client.admin().compactNow(topic) : client.admin().compaction(topic));
+    private CompactionReport request(boolean compactNow) throws Exception {
+        return await(compactNow ? admin().compactNow(topic) : admin().compaction(topic));
     }
 
     private boolean isDone(CompactionReport last, CompactionReport first) {
@@ -75,7 +71,7 @@ final class TopicCompact extends ChangingSubcommand {
         return lines;
     }
 
-    private CompactionReport awaitDone(RaftlogClient client, CompactionReport first, long deadline) throws Exception {
+    private CompactionReport awaitDone(CompactionReport first, long deadline) throws Exception {
         CompactionReport report = first;
         long total = report.replicas().stream()
                 .mapToLong(CompactionReport.Replica::highWatermark)
@@ -86,7 +82,7 @@ final class TopicCompact extends ChangingSubcommand {
                 Thread.sleep(POLL_INTERVAL_MS);
                 boolean resend = now && System.nanoTime() - lastSentNanos >= RESEND_INTERVAL_NANOS;
                 lastSentNanos = resend ? System.nanoTime() : lastSentNanos;
-                report = request(client, resend);
+                report = request(resend);
                 progress.at(report.replicas().stream()
                         .mapToLong(CompactionReport.Replica::firstDirtyOffset)
                         .sum());

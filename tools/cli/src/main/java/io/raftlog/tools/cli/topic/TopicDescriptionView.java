@@ -3,6 +3,7 @@ package io.raftlog.tools.cli.topic;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.raftlog.client.admin.ReplicaStatus;
+import io.raftlog.client.admin.ReplicaStatus.Follower;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.admin.TopicDescription;
 import io.raftlog.tools.Units;
@@ -52,16 +53,18 @@ record TopicDescriptionView(
             List<Follower> followers,
             String state) {}
 
-    record Follower(int nodeId, long entriesBehind, long lastContactMs) {
-        boolean isBehind() {
-            return entriesBehind >= MAX_LAG_ENTRIES || lastContactMs >= MAX_SILENCE.toMillis();
-        }
+    private static boolean isSilent(Follower follower) {
+        return follower.lastContact().compareTo(MAX_SILENCE) >= 0;
+    }
 
-        String problem() {
-            return lastContactMs >= MAX_SILENCE.toMillis()
-                    ? nodeId + " silent for " + Units.duration(Duration.ofMillis(lastContactMs))
-                    : nodeId + " behind by " + Units.count(entriesBehind) + " entries";
-        }
+    private static boolean isBehind(Follower follower) {
+        return follower.entriesBehind() >= MAX_LAG_ENTRIES || isSilent(follower);
+    }
+
+    private static String problem(Follower follower) {
+        return isSilent(follower)
+                ? follower.nodeId() + " silent for " + Units.duration(follower.lastContact())
+                : follower.nodeId() + " behind by " + Units.count(follower.entriesBehind()) + " entries";
     }
 
     /**
@@ -82,12 +85,7 @@ record TopicDescriptionView(
 
     private static Partition partition(TopicDescription.Partition described) {
         Optional<ReplicaStatus> status = described.leaderStatus();
-        List<Follower> followers = status.map(ReplicaStatus::followers).orElse(List.of()).stream()
-                .map(follower -> new Follower(
-                        follower.nodeId(),
-                        follower.entriesBehind(),
-                        follower.lastContact().toMillis()))
-                .toList();
+        List<Follower> followers = status.map(ReplicaStatus::followers).orElse(List.of());
         return new Partition(
                 described.layout(),
                 status.map(ReplicaStatus::logStartOffset).orElse(null),
@@ -106,8 +104,8 @@ record TopicDescriptionView(
             problems.add("not writable yet");
         } else {
             followers.stream()
-                    .filter(follower -> follower.isBehind() && !quarantined.containsKey(follower.nodeId()))
-                    .map(Follower::problem)
+                    .filter(follower -> isBehind(follower) && !quarantined.containsKey(follower.nodeId()))
+                    .map(TopicDescriptionView::problem)
                     .forEach(problems::add);
         }
         new TreeMap<>(quarantined).forEach((node, reason) -> problems.add(node + " quarantined: " + reason));
@@ -200,7 +198,7 @@ record TopicDescriptionView(
         return partition.layout().replicas().stream()
                 .map(node -> node
                         + (partition.followers().stream()
-                                        .anyMatch(follower -> follower.nodeId() == node && follower.isBehind())
+                                        .anyMatch(follower -> follower.nodeId() == node && isBehind(follower))
                                 ? "*"
                                 : ""))
                 .collect(Collectors.joining(","));

@@ -1,7 +1,6 @@
 package io.raftlog.tools.cli.topic;
 
 import io.raftlog.client.Consumer;
-import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.TopicPartition;
@@ -49,21 +48,19 @@ final class TopicTrim extends ChangingSubcommand {
     @Override
     protected ExitCode run() throws Exception {
         LogPosition position = position();
-        try (RaftlogClient client = connect()) {
-            List<TopicPartition> partitions = partitions(Topics.find(this, client, topic));
-            TrimView plan = plan(client, partitions, position);
-            if (!apply) {
-                output().print(plan, it -> it.lines("plan (nothing changed yet)", applyWith()));
-                return ExitCode.OK;
-            }
-            confirm("This deletes " + plan.records() + " records of the topic " + topic + ".", topic);
-            List<TrimView.Partition> done = new ArrayList<>();
-            for (TrimView.Partition each : plan.partitions()) {
-                long start = await(client.admin().trim(new TopicPartition(topic, each.partition()), each.then()));
-                done.add(each.startingAt(start));
-            }
-            output().print(new TrimView(topic, true, done), it -> it.lines("trimmed", ""));
+        List<TopicPartition> partitions = partitions(Topics.find(this, topic));
+        TrimView plan = plan(partitions, position);
+        if (!apply) {
+            output().print(plan, it -> it.lines("plan (nothing changed yet)", applyWith()));
+            return ExitCode.OK;
         }
+        confirm("This deletes " + plan.records() + " records of the topic " + topic + ".", topic);
+        List<TrimView.Partition> done = new ArrayList<>();
+        for (TrimView.Partition each : plan.partitions()) {
+            long start = await(admin().trim(new TopicPartition(topic, each.partition()), each.then()));
+            done.add(each.startingAt(start));
+        }
+        output().print(new TrimView(topic, true, done), it -> it.lines("trimmed", ""));
         return ExitCode.OK;
     }
 
@@ -86,9 +83,9 @@ final class TopicTrim extends ChangingSubcommand {
                 .toList();
     }
 
-    private TrimView plan(RaftlogClient client, List<TopicPartition> partitions, LogPosition position) {
+    private TrimView plan(List<TopicPartition> partitions, LogPosition position) {
         try (Consumer<byte[], byte[]> consumer =
-                client.consumer(Serdes.bytes(), Serdes.bytes()).build()) {
+                client().consumer(Serdes.bytes(), Serdes.bytes()).build()) {
             Map<TopicPartition, Long> first = consumer.beginningOffsets(partitions);
             Map<TopicPartition, Long> end = consumer.endOffsets(partitions);
             ReadingRange range = ReadingRange.resolve(consumer, partitions, position, null);

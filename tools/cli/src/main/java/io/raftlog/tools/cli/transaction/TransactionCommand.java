@@ -1,7 +1,5 @@
 package io.raftlog.tools.cli.transaction;
 
-import io.raftlog.client.RaftlogClient;
-import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.client.admin.TransactionListing;
 import io.raftlog.client.error.RefusedException;
@@ -31,16 +29,10 @@ public final class TransactionCommand {
     static final class ListTransactions extends Subcommand {
         @Override
         protected ExitCode run() throws Exception {
-            try (RaftlogClient client = connect()) {
-                List<TransactionView> open = await(client.admin().listTransactions()).stream()
-                        .map(TransactionView::of)
-                        .toList();
-                if (open.isEmpty() && output().format().isText()) {
-                    say("no transaction is open");
-                } else {
-                    output().print(open, ListTransactions::table);
-                }
-            }
+            List<TransactionView> open = await(admin().listTransactions()).stream()
+                    .map(TransactionView::of)
+                    .toList();
+            printList(open, ListTransactions::table, "no transaction is open");
             return ExitCode.OK;
         }
 
@@ -61,17 +53,15 @@ public final class TransactionCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            try (RaftlogClient client = connect()) {
-                TransactionListing found = find(this, client.admin(), id);
-                TransactionView view = TransactionView.of(found);
-                Optional<GroupDescription.Member> member = member(client.admin(), found);
-                output().print(member.map(view::of).orElse(view), TransactionView::lines);
-            }
+            TransactionListing found = find(this, id);
+            TransactionView view = TransactionView.of(found);
+            Optional<GroupDescription.Member> member = member(found);
+            output().print(member.map(view::of).orElse(view), TransactionView::lines);
             return ExitCode.OK;
         }
 
-        static TransactionListing find(Subcommand command, Admin admin, String id) throws Exception {
-            return command.await(admin.listTransactions()).stream()
+        static TransactionListing find(Subcommand command, String id) throws Exception {
+            return command.await(command.admin().listTransactions()).stream()
                     .filter(listed -> listed.id().equals(id))
                     .findFirst()
                     .orElseThrow(() -> CommandFailure.of(
@@ -80,13 +70,13 @@ public final class TransactionCommand {
                             "list them:  raftlog transaction list"));
         }
 
-        private Optional<GroupDescription.Member> member(Admin admin, TransactionListing found) throws Exception {
+        private Optional<GroupDescription.Member> member(TransactionListing found) throws Exception {
             if (found.member().isEmpty()) {
                 return Optional.empty();
             }
             TransactionListing.Member owner = found.member().get();
             try {
-                return await(admin.describeGroup(owner.groupId())).members().stream()
+                return await(admin().describeGroup(owner.groupId())).members().stream()
                         .filter(member -> member.memberId().equals(owner.memberId()))
                         .findFirst();
             } catch (ExecutionException e) {
@@ -117,16 +107,14 @@ public final class TransactionCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            try (RaftlogClient client = connect()) {
-                TransactionView found = TransactionView.of(Describe.find(this, client.admin(), id));
-                if (!dryRun) {
-                    confirm("This drops what " + id + " has written in " + found.age() + ".", id);
-                    await(client.admin().abortTransaction(id));
-                }
-                output().print(
-                                new Aborted(id, !dryRun),
-                                view -> List.of((dryRun ? "would abort " : "aborted ") + view.id()));
+            TransactionView found = TransactionView.of(Describe.find(this, id));
+            if (!dryRun) {
+                confirm("This drops what " + id + " has written in " + found.age() + ".", id);
+                await(admin().abortTransaction(id));
             }
+            output().print(
+                            new Aborted(id, !dryRun),
+                            view -> List.of((dryRun ? "would abort " : "aborted ") + view.id()));
             return ExitCode.OK;
         }
     }

@@ -8,6 +8,7 @@ import io.raftlog.client.admin.CompactionReport;
 import io.raftlog.client.admin.NodeNotice;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.QuarantinedReplica;
+import io.raftlog.client.admin.ReplicaMove;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.admin.TopicDescription;
@@ -86,6 +87,21 @@ class JsonShapesTest {
                                     "17.0.15")),
                             ""),
                     new ClusterDescription.Node(3, new NodeAddress("127.0.0.1", 9403), Optional.empty(), "refused")));
+
+    @Test
+    void aReplicaMoveNamesItsPartitionAndItsState() {
+        var move = new ReplicaMove(
+                new TopicPartition("orders", 2),
+                List.of(1, 2),
+                List.of(2, 1),
+                OptionalInt.empty(),
+                OptionalInt.of(1),
+                ReplicaMove.Phase.REORDERED);
+
+        assertThat(Json.line(move)).isEqualTo("""
+                {"topic":"orders","partition":2,"from":[1,2],"to":[2,1],"incoming":null,"outgoing":1,\
+                "state":"reordered"}""");
+    }
 
     @Test
     void aTopic() {
