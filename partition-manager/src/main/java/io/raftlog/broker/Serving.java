@@ -195,8 +195,6 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 LogPolicies.nodeDefaults(config),
                 metadata,
                 shared.leaders());
-        var topicDefaults = new TopicHandler.Defaults(
-                config.topicDefaults().partitions(), config.topicDefaults().replicationFactor());
         var status = new NodeStatusHandler(
                 new NodeStatusHandler.Identity(
                         config.nodeId(),
@@ -231,7 +229,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 listOffsets,
                 new ReplicaHandler(routing, config.dataDirectory()),
                 describer,
-                new TopicHandler(topicDefaults, metadata, describer, clock),
+                new TopicHandler(config.topicDefaults(), metadata, describer, clock),
                 new CompactionHandler(metadata, logs::maintainer, logs::compactSoon, clock),
                 new MembershipHandler(metadata, consensus.levels()),
                 status,

@@ -99,6 +99,16 @@ public final class MetadataImage {
         return Optional.ofNullable(topicsById.get(id));
     }
 
+    public boolean contains(PartitionId partition) {
+        RegisteredTopic topic = topicsById.get(partition.topicId());
+        return topic != null && topic.hasPartition(partition.partition());
+    }
+
+    /** The id of a partition; empty if it does not exist. */
+    public Optional<PartitionId> partition(String topic, int partition) {
+        return topic(topic).filter(known -> known.hasPartition(partition)).map(known -> known.partitionId(partition));
+    }
+
     /** The partition as {@code topic/number}, with the topic's id if its name is unknown. */
     public String nameOf(PartitionId partition) {
         return topic(partition.topicId())

@@ -7,7 +7,6 @@ import io.raftlog.metadata.v1.ChangeTransactions;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.metadata.v1.Move;
 import io.raftlog.metadata.v1.RaiseLevel;
-import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -165,14 +164,8 @@ public final class MetadataState {
         return new Decision(
                 image,
                 new MetadataReply.Transactions(command.getChangesList().stream()
-                        .map(change -> transactions.apply(change, this::exists))
+                        .map(change -> transactions.apply(change, image::contains))
                         .toList()));
-    }
-
-    private boolean exists(PartitionId partition) {
-        return image.topic(partition.topicId())
-                .filter(topic -> partition.partition() < topic.partitions().size())
-                .isPresent();
     }
 
     private MetadataDraft draft() {

@@ -36,6 +36,10 @@ public record RegisteredTopic(
         return new PartitionId(id, partition);
     }
 
+    public boolean hasPartition(int partition) {
+        return partition >= 0 && partition < partitions.size();
+    }
+
     /** The nodes of each partition, the preferred leader first; partitions in the order of their numbers. */
     Map<PartitionId, List<Integer>> replicas() {
         Map<PartitionId, List<Integer>> nodes = new LinkedHashMap<>();

@@ -119,6 +119,17 @@ public final class TopicRules {
                 (suggestion + create).strip());
     }
 
+    /** The refusal for a partition that the topic does not have; empty if it has it. */
+    public static Optional<Refusal> checkPartition(RegisteredTopic topic, int partition) {
+        return topic.hasPartition(partition)
+                ? Optional.empty()
+                : Optional.of(new Refusal(
+                        ErrorCode.UNKNOWN_PARTITION,
+                        "topic \"" + topic.name() + "\" has partitions 0 to "
+                                + (topic.partitions().size() - 1) + ", not " + partition,
+                        "see them: raftlog topic describe " + topic.name()));
+    }
+
     public static Refusal unknownTopicId(UUID id) {
         return new Refusal(
                 ErrorCode.UNKNOWN_TOPIC,

@@ -23,9 +23,10 @@ public final class Futures {
     }
 
     /** The results of all futures, in their order. Completes when all have completed, and fails if any has failed. */
-    public static <T> CompletableFuture<List<T>> all(Collection<CompletableFuture<T>> futures) {
+    public static <T> CompletableFuture<List<T>> all(Collection<? extends CompletableFuture<? extends T>> futures) {
         return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
-                .thenApply(done -> futures.stream().map(CompletableFuture::join).toList());
+                .thenApply(
+                        done -> futures.stream().<T>map(CompletableFuture::join).toList());
     }
 
     /**

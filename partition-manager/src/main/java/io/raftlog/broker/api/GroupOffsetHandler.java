@@ -16,6 +16,7 @@ import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.TopicRules;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Phase;
 import io.raftlog.model.PartitionId;
@@ -118,11 +119,7 @@ record GroupOffsetHandler(
      */
     private CompletableFuture<MetadataImage> imageWith(List<PartitionId> partitions) {
         MetadataImage image = metadata.image();
-        boolean allKnown = partitions.stream()
-                .allMatch(id -> image.topic(id.topicId())
-                        .filter(topic -> id.partition() < topic.partitions().size())
-                        .isPresent());
-        return allKnown
+        return partitions.stream().allMatch(image::contains)
                 ? CompletableFuture.completedFuture(image)
                 : metadata.freshImage().exceptionally(failure -> metadata.image());
     }
@@ -133,12 +130,7 @@ record GroupOffsetHandler(
     private CompletableFuture<Offset> validate(OffsetToCommit requested, boolean restored, MetadataImage image) {
         PartitionId partition = Protos.partitionId(requested.getPartition());
         RegisteredTopic topic = image.topic(partition.topicId()).orElseThrow(() -> unknownTopic(partition));
-        if (partition.partition() >= topic.partitions().size()) {
-            throw new RequestException(
-                    ErrorCode.UNKNOWN_PARTITION,
-                    "topic \"" + topic.name() + "\" has no partition " + partition.partition(),
-                    "see them: raftlog topic describe " + topic.name());
-        }
+        RequestException.throwIfPresent(TopicRules.checkPartition(topic, partition.partition()));
         var offset = new Offset(
                 partition, topic.name(), requested.getOffset(), requested.getLeaderEpoch(), requested.getMetadata());
         String name = topic.name() + "/" + partition.partition();

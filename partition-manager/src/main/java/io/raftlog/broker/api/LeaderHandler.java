@@ -1,15 +1,18 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.api.LeaderHandler.Election.Outcome;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.PartitionLeaders;
 import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.runtime.RequestTimer;
+import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Looks up partition leaders and live nodes for Kafka's clients. Unlike raftlog's own client, these clients rely on
@@ -29,6 +33,17 @@ import java.util.stream.IntStream;
  */
 public final class LeaderHandler {
     private static final Duration LEADERLESS_POLL_INTERVAL = Duration.ofSeconds(10);
+
+    /** The result of a requested election. The message is null if the outcome is {@code ELECTED}. */
+    public record Election(Outcome outcome, @Nullable String message) {
+        public enum Outcome {
+            ELECTED,
+            NOT_NEEDED,
+            UNCLEAN_REFUSED,
+            PREFERRED_UNAVAILABLE,
+            TIMED_OUT
+        }
+    }
 
     private final int nodeId;
     private final MetadataAccess metadata;
@@ -73,20 +88,57 @@ public final class LeaderHandler {
         return liveness.kafkaAddress(node);
     }
 
-    /** Waits until each partition has been led by its given node. Returns the partitions that timed out. */
-    public CompletableFuture<Set<PartitionId>> awaitLeaders(Map<PartitionId, Integer> nodes, Duration timeout) {
-        Map<PartitionId, Integer> pending = new ConcurrentHashMap<>(nodes);
+    /**
+     * Waits for the preferred leaders. Each leader transfers its leadership by itself once the preferred replica has
+     * caught up. Unclean elections could lose records and are always refused.
+     *
+     * @return a result for each partition that exists
+     */
+    public CompletableFuture<Map<PartitionId, Election>> elect(
+            Collection<PartitionId> ids, boolean unclean, Duration timeout) {
+        MetadataImage image = metadata.image();
+        Map<PartitionId, Election> results = new HashMap<>();
+        Map<PartitionId, Integer> pending = new ConcurrentHashMap<>();
+        ids.stream().filter(image::contains).distinct().forEach(id -> {
+            RegisteredTopic topic = image.topic(id.topicId()).orElseThrow();
+            int preferred = topic.partitions().get(id.partition()).preferredLeader();
+            Election election = election(leaderId(id), preferred, unclean);
+            results.put(id, election);
+            if (election.outcome() == Outcome.ELECTED) {
+                pending.put(id, preferred);
+            }
+        });
         return leaders.await(
                         () -> {
                             pending.entrySet().removeIf(entry -> leaderId(entry.getKey()) == entry.getValue());
                             return CompletableFuture.completedFuture(pending.isEmpty());
                         },
                         timeout)
-                .thenApply(inTime -> pending.keySet());
+                .thenApply(inTime -> {
+                    pending.forEach((id, node) -> results.put(
+                            id,
+                            new Election(
+                                    Outcome.TIMED_OUT,
+                                    "node " + node + " does not lead yet; it will once it has caught up")));
+                    return results;
+                });
+    }
+
+    private Election election(int leader, int preferred, boolean unclean) {
+        if (leader == preferred || (unclean && leader != 0)) {
+            return new Election(Outcome.NOT_NEEDED, "node " + leader + " leads");
+        } else if (unclean) {
+            return new Election(
+                    Outcome.UNCLEAN_REFUSED,
+                    "a replica that lacks acknowledged records never leads: start a majority of its replicas");
+        }
+        return isSuspected(preferred)
+                ? new Election(Outcome.PREFERRED_UNAVAILABLE, "node " + preferred + " is unreachable: start it")
+                : new Election(Outcome.ELECTED, null);
     }
 
     /** The node id of the partition's leader; 0 if there is no leader. */
-    public int leaderId(PartitionId id) {
+    private int leaderId(PartitionId id) {
         return find(id).map(LeaderAndEpoch::nodeId).orElse(0);
     }
 

@@ -121,16 +121,8 @@ public final class MembershipHandler {
     }
 
     private static PartitionId partition(String name, int partition, MetadataImage image) {
-        RegisteredTopic topic = image.topic(name)
-                .orElseThrow(() -> new RequestException(
-                        TopicRules.unknownTopic(name, image.topics().keySet())));
-        if (partition < 0 || partition >= topic.partitions().size()) {
-            throw new RequestException(
-                    ErrorCode.UNKNOWN_PARTITION,
-                    "topic \"" + name + "\" has no partition " + partition + ", only 0 to "
-                            + (topic.partitions().size() - 1),
-                    "see them: raftlog topic describe " + name);
-        }
+        RegisteredTopic topic = TopicHandler.require(image, name);
+        RequestException.throwIfPresent(TopicRules.checkPartition(topic, partition));
         return topic.partitionId(partition);
     }
 

@@ -2,10 +2,12 @@ package io.raftlog.broker.api;
 
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.storage.DiskUsage;
+import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.PartitionCheckpoint.Producer;
 import io.raftlog.partition.PartitionReplica;
+import io.raftlog.protocol.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -44,6 +46,26 @@ public final class ReplicaHandler {
                                 .advanceLogStart(beforeOffset)
                                 .thenApply(result ->
                                         routing.appended(partition, result).logStartOffset()));
+    }
+
+    /**
+     * As {@link #trim}, with the rules of Kafka's DeleteRecords: -1 is the high watermark, and a topic that is only
+     * compacted is refused. {@link #trim} accepts such a topic, because a restore needs to trim it.
+     */
+    public CompletableFuture<Long> deleteRecords(PartitionId id, long beforeOffset) {
+        if (leadingEpoch(id) == 0) {
+            return routing.notLeader(id).toFuture();
+        } else if (routing.image()
+                .topic(id.topicId())
+                .filter(RegisteredTopic::isOnlyCompacted)
+                .isPresent()) {
+            return new RequestException(ErrorCode.LIMIT_EXCEEDED, "the topic is only compacted", "").toFuture();
+        } else if (beforeOffset < -1) {
+            return new RequestException(ErrorCode.OFFSET_OUT_OF_RANGE, "the offset is negative", "").toFuture();
+        }
+        long highWatermark =
+                status(id).map(PartitionReplica.Status::highWatermark).orElse(0L);
+        return trim(id, beforeOffset < 0 ? highWatermark : beforeOffset);
     }
 
     /** Empty if this node has no running replica of the partition. */

@@ -11,6 +11,7 @@ import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.TopicRules;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
@@ -114,12 +115,7 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
         List<Offset> selected = new ArrayList<>();
         for (int partition :
                 partitions.isEmpty() ? IntStream.range(0, count).boxed().toList() : partitions) {
-            if (partition < 0 || partition >= count) {
-                throw new RequestException(
-                        ErrorCode.UNKNOWN_PARTITION,
-                        "topic \"" + topic.name() + "\" has partitions 0 to " + (count - 1) + ", not " + partition,
-                        "see them: raftlog topic describe " + topic.name());
-            }
+            RequestException.throwIfPresent(TopicRules.checkPartition(topic, partition));
             selected.add(offsets.of(topic.partitionId(partition), topic.name()));
         }
         return selected;

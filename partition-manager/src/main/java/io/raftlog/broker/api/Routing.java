@@ -7,6 +7,7 @@ import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.storage.LocalPartitions;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.TopicRules;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;
 import io.raftlog.partition.LocalPartition;
@@ -81,10 +82,7 @@ public final class Routing {
      */
     CompletableFuture<RequestException> noReplica(PartitionId id) {
         MetadataImage image = image();
-        boolean known = image.topic(id.topicId())
-                .filter(topic -> id.partition() < topic.partitions().size())
-                .isPresent();
-        return known || image.deletedTopics().contains(id.topicId())
+        return image.contains(id) || image.deletedTopics().contains(id.topicId())
                 ? CompletableFuture.completedFuture(explain(id, image))
                 : metadata.freshImage()
                         .handle((fresh, failure) -> failure == null ? explain(id, fresh) : elsewhere(id));
@@ -92,9 +90,7 @@ public final class Routing {
 
     /** The partition's name for error messages. */
     String name(PartitionId id) {
-        return image().topic(id.topicId())
-                .map(topic -> topic.name() + "/" + id.partition())
-                .orElseGet(id::toString);
+        return image().nameOf(id);
     }
 
     private RequestException explain(PartitionId id, MetadataImage image) {
@@ -106,14 +102,9 @@ public final class Routing {
                     "the topic with id " + id.topicId() + (deleted ? " was deleted" : " does not exist"),
                     "see the topics: raftlog topic list");
         }
-        if (id.partition() >= topic.partitions().size()) {
-            return new RequestException(
-                    ErrorCode.UNKNOWN_PARTITION,
-                    "topic \"" + topic.name() + "\" has partitions 0 to "
-                            + (topic.partitions().size() - 1) + ", not " + id.partition(),
-                    "see them: raftlog topic describe " + topic.name());
-        }
-        return elsewhere(id);
+        return TopicRules.checkPartition(topic, id.partition())
+                .map(RequestException::new)
+                .orElseGet(() -> elsewhere(id));
     }
 
     private RequestException elsewhere(PartitionId id) {

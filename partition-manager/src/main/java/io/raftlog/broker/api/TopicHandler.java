@@ -1,8 +1,10 @@
 package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.config.NodeConfig.TopicDefaults;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;
 import io.raftlog.metadata.v1.Command;
@@ -24,15 +26,13 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe.
  */
 public final class TopicHandler {
-    /** The partition count and replication factor to use where a request gives 0. */
-    public record Defaults(int partitions, int replicationFactor) {}
-
-    private final Defaults defaults;
+    private final TopicDefaults defaults;
     private final MetadataAccess metadata;
     private final MetadataHandler describer;
     private final InstantSource clock;
 
-    public TopicHandler(Defaults defaults, MetadataAccess metadata, MetadataHandler describer, InstantSource clock) {
+    public TopicHandler(
+            TopicDefaults defaults, MetadataAccess metadata, MetadataHandler describer, InstantSource clock) {
         this.defaults = defaults;
         this.metadata = metadata;
         this.describer = describer;
@@ -81,6 +81,13 @@ public final class TopicHandler {
                         .build();
             });
         });
+    }
+
+    /** Finds a topic in an image, or throws UNKNOWN_TOPIC. */
+    static RegisteredTopic require(MetadataImage image, String name) {
+        return image.topic(name)
+                .orElseThrow(() -> new RequestException(
+                        TopicRules.unknownTopic(name, image.topics().keySet())));
     }
 
     /** Returns the deleted topic. Each node deletes the records as soon as it sees the change. */

@@ -12,6 +12,7 @@ import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.cluster.liveness.ReportedLeaders;
 import io.raftlog.broker.config.GroupLimits;
 import io.raftlog.broker.config.GroupSettings;
+import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.TransactionLimits;
 import io.raftlog.broker.group.hosted.HostedGroups;
 import io.raftlog.broker.listener.peer.GrpcLeaderQueries;
@@ -173,7 +174,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 listOffsets,
                 new ReplicaHandler(routing, Path.of("unused")),
                 describer,
-                new TopicHandler(new TopicHandler.Defaults(6, 3), metadata, describer, clock),
+                new TopicHandler(new NodeConfig.TopicDefaults(6, 3), metadata, describer, clock),
                 new CompactionHandler(metadata, id -> Optional.empty(), () -> {}, clock),
                 new MembershipHandler(metadata, new NodeLevels(node -> 1)),
                 status,

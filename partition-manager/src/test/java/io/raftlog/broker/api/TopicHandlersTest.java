@@ -3,6 +3,7 @@ package io.raftlog.broker.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.NodeAddress;
@@ -37,7 +38,7 @@ class TopicHandlersTest {
     private final MetadataHandler metadata =
             new MetadataHandler("c", MemoryNode.NODE, founders, Map.of(), node.metadata, node.leaders);
     private final TopicHandler topics =
-            new TopicHandler(new TopicHandler.Defaults(6, 3), node.metadata, metadata, InstantSource.system());
+            new TopicHandler(new NodeConfig.TopicDefaults(6, 3), node.metadata, metadata, InstantSource.system());
 
     @Test
     void aCreatedTopicIsInThisNodesImageWithItsDefaults() {

@@ -264,11 +264,7 @@ final class GroupDescriber {
     private List<AssignedTopic> existing(List<TopicPartition> partitions) {
         Set<PartitionId> ids = new HashSet<>();
         for (TopicPartition one : partitions) {
-            image.get()
-                    .topic(one.topic())
-                    .filter(topic -> one.partition() >= 0
-                            && one.partition() < topic.partitions().size())
-                    .ifPresent(topic -> ids.add(topic.partitionId(one.partition())));
+            image.get().partition(one.topic(), one.partition()).ifPresent(ids::add);
         }
         return Assignments.byTopic(ids, image.get());
     }

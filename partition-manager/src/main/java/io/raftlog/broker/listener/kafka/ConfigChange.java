@@ -72,6 +72,20 @@ record ConfigChange(List<Operation> operations, boolean replacesAll) {
         return after;
     }
 
+    /** The keys that a change sets, and those that it resets to their defaults. */
+    record Delta(Map<String, String> set, Set<String> unset) {}
+
+    /** As {@link #applyTo}, but only the changed keys, so that a concurrent change to other keys is kept. */
+    Delta delta(Map<String, String> before, ConfigDef definitions) {
+        Set<String> changed = new HashSet<>(replacesAll ? before.keySet() : Set.of());
+        operations.forEach(operation -> changed.add(operation.key()));
+        Map<String, String> set = applyTo(before, definitions);
+        set.keySet().retainAll(changed);
+        changed.removeIf(
+                key -> set.containsKey(key) || !definitions.configKeys().containsKey(key));
+        return new Delta(set, changed);
+    }
+
     private static String changedList(Operation operation, @Nullable String set, ConfigDef definitions) {
         ConfigDef.ConfigKey key = definitions.configKeys().get(operation.key());
         if (key == null || key.type != ConfigDef.Type.LIST) {

@@ -1,13 +1,12 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.api.LeaderHandler;
+import io.raftlog.broker.api.LeaderHandler.Election;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -22,11 +21,9 @@ import org.apache.kafka.common.message.ElectLeadersResponseData.ReplicaElectionR
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ElectLeadersRequest;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Handles ElectLeaders. Each leader transfers its leadership by itself once the preferred replica has caught up, so the
- * response only waits for that. Unclean elections could lose records and are always refused.
+ * Translates ElectLeaders for {@link LeaderHandler#elect}.
  *
  * <p>Thread-safe.
  */
@@ -36,9 +33,6 @@ final class ElectionRequests {
      * The longest wait for a transfer. It must be bounded, because a wait continues after its connection has closed.
      */
     private static final Duration MAX_WAIT = Duration.ofMinutes(5);
-
-    /** A partition whose result depends on a leadership transfer. */
-    private record Transfer(PartitionId id, int preferred, PartitionResult result) {}
 
     private final KafkaBackend backend;
 
@@ -63,78 +57,53 @@ final class ElectionRequests {
         Duration timeout = Duration.ofMillis(Math.min(Math.max(0, request.timeoutMs()), MAX_WAIT.toMillis()));
         MetadataImage image = backend.metadata().image();
         boolean all = request.topicPartitions() == null;
-        Stream<TopicPartitions> topics = all
+        List<TopicPartitions> topics = all
                 ? image.topics().values().stream()
-                        .map(topic -> new TopicPartitions()
-                                .setTopic(topic.name())
-                                .setPartitions(
-                                        IntStream.range(0, topic.partitions().size())
-                                                .boxed()
-                                                .toList()))
-                : request.topicPartitions().stream();
-        List<Transfer> transfers = new ArrayList<>();
-        var response = new ElectLeadersResponseData()
-                .setReplicaElectionResults(topics.map(topic -> elect(topic, all, unclean, transfers))
-                        .toList());
-        Map<PartitionId, Integer> preferred = new HashMap<>();
-        transfers.forEach(transfer -> preferred.put(transfer.id(), transfer.preferred()));
-        return backend.leaders().awaitLeaders(preferred, timeout).thenApply(timedOut -> {
-            for (Transfer transfer : transfers) {
-                if (timedOut.contains(transfer.id())) {
-                    transfer.result()
-                            .setErrorCode(Errors.REQUEST_TIMED_OUT.code())
-                            .setErrorMessage("node " + transfer.preferred()
-                                    + " does not lead yet; it will once it has caught up");
-                }
+                        .map(ElectionRequests::allPartitions)
+                        .toList()
+                : List.copyOf(request.topicPartitions());
+        List<PartitionId> ids = topics.stream()
+                .flatMap(topic ->
+                        topic.partitions().stream().flatMap(index -> image.partition(topic.topic(), index).stream()))
+                .toList();
+        return backend.leaders().elect(ids, unclean, timeout).thenApply(elections -> {
+            var response = new ElectLeadersResponseData();
+            for (TopicPartitions topic : topics) {
+                List<PartitionResult> results = topic.partitions().stream()
+                        .map(index -> result(
+                                        image.partition(topic.topic(), index).map(elections::get))
+                                .setPartitionId(index))
+                        .filter(result -> !all || result.errorCode() != Errors.ELECTION_NOT_NEEDED.code())
+                        .toList();
+                response.replicaElectionResults()
+                        .add(new ReplicaElectionResult().setTopic(topic.topic()).setPartitionResult(results));
             }
             return response;
         });
     }
 
-    /** @param all whether the request is for all partitions; then those that need no election are omitted */
-    private ReplicaElectionResult elect(TopicPartitions topic, boolean all, boolean unclean, List<Transfer> transfers) {
-        return new ReplicaElectionResult()
-                .setTopic(topic.topic())
-                .setPartitionResult(topic.partitions().stream()
-                        .map(partition -> elect(topic.topic(), partition, unclean, transfers))
-                        .filter(result -> !all || result.errorCode() != Errors.ELECTION_NOT_NEEDED.code())
-                        .toList());
+    private static TopicPartitions allPartitions(RegisteredTopic topic) {
+        return new TopicPartitions()
+                .setTopic(topic.name())
+                .setPartitions(
+                        IntStream.range(0, topic.partitions().size()).boxed().toList());
     }
 
-    private PartitionResult elect(String name, int partition, boolean unclean, List<Transfer> transfers) {
-        Optional<RegisteredTopic> topic = backend.metadata()
-                .image()
-                .topic(name)
-                .filter(known ->
-                        partition >= 0 && partition < known.partitions().size());
-        if (topic.isEmpty()) {
-            return result(partition, Errors.UNKNOWN_TOPIC_OR_PARTITION, "there is no such partition");
-        }
-        PartitionId id = topic.get().partitionId(partition);
-        int preferred = topic.get().partitions().get(partition).preferredLeader();
-        int leader = backend.leaders().leaderId(id);
-        if (leader == preferred || (unclean && leader != 0)) {
-            return result(partition, Errors.ELECTION_NOT_NEEDED, "node " + leader + " leads");
-        } else if (unclean) {
-            return result(
-                    partition,
-                    Errors.ELIGIBLE_LEADERS_NOT_AVAILABLE,
-                    "a replica that lacks acknowledged records never leads: start a majority of its replicas");
-        } else if (backend.leaders().isSuspected(preferred)) {
-            return result(
-                    partition,
-                    Errors.PREFERRED_LEADER_NOT_AVAILABLE,
-                    "node " + preferred + " is unreachable: start it");
-        }
-        PartitionResult result = result(partition, Errors.NONE, null);
-        transfers.add(new Transfer(id, preferred, result));
-        return result;
-    }
-
-    private static PartitionResult result(int partition, Errors error, @Nullable String message) {
+    private static PartitionResult result(Optional<Election> election) {
         return new PartitionResult()
-                .setPartitionId(partition)
-                .setErrorCode(error.code())
-                .setErrorMessage(message);
+                .setErrorCode(election.map(ElectionRequests::error)
+                        .orElse(Errors.UNKNOWN_TOPIC_OR_PARTITION)
+                        .code())
+                .setErrorMessage(election.isPresent() ? election.get().message() : "there is no such partition");
+    }
+
+    private static Errors error(Election election) {
+        return switch (election.outcome()) {
+            case ELECTED -> Errors.NONE;
+            case NOT_NEEDED -> Errors.ELECTION_NOT_NEEDED;
+            case UNCLEAN_REFUSED -> Errors.ELIGIBLE_LEADERS_NOT_AVAILABLE;
+            case PREFERRED_UNAVAILABLE -> Errors.PREFERRED_LEADER_NOT_AVAILABLE;
+            case TIMED_OUT -> Errors.REQUEST_TIMED_OUT;
+        };
     }
 }

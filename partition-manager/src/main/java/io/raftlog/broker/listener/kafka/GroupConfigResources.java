@@ -4,14 +4,11 @@ import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.errors.InvalidRequestException;
@@ -73,24 +70,14 @@ final class GroupConfigResources implements ConfigResources {
         return backend.metadata().freshImage().thenCompose(image -> alter(groupId, change, image, validateOnly));
     }
 
-    /** Proposes only the keys that the client changes, so that a concurrent change to other keys is kept. */
     private CompletableFuture<?> alter(String groupId, ConfigChange change, MetadataImage image, boolean validateOnly) {
         if (image.level() < Commands.GROUP_CONFIGS_LEVEL) {
             throw new InvalidRequestException(
                     "groups have no settings at this cluster level (raftlog cluster upgrade)");
         }
-        Map<String, String> before = image.groupConfigs().of(groupId);
-        Map<String, String> after = change.applyTo(before, GroupConfig.CONFIG_DEF);
+        ConfigChange.Delta delta = change.delta(image.groupConfigs().of(groupId), GroupConfig.CONFIG_DEF);
         requireName(groupId);
-
-        Map<String, String> set = new HashMap<>(after);
-        set.keySet()
-                .retainAll(change.operations().stream()
-                        .map(ConfigChange.Operation::key)
-                        .collect(Collectors.toSet()));
-        Set<String> unset = new HashSet<>(before.keySet());
-        unset.removeAll(after.keySet());
-        return backend.handlers().groups().alterConfigs(image, groupId, set, unset, validateOnly);
+        return backend.handlers().groups().alterConfigs(image, groupId, delta.set(), delta.unset(), validateOnly);
     }
 
     private static void requireName(String groupId) {

@@ -97,8 +97,7 @@ public record KafkaBackend(
 
     Optional<PartitionId> partition(@Nullable String name, Uuid topicId, int partition) {
         return topic(name, topicId)
-                .filter(topic ->
-                        partition >= 0 && partition < topic.partitions().size())
+                .filter(topic -> topic.hasPartition(partition))
                 .map(topic -> topic.partitionId(partition));
     }
 

@@ -8,6 +8,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftlog.broker.api.TopicCreation;
 import io.raftlog.broker.config.NodeConfig.KafkaConnections;
 import io.raftlog.broker.listener.network.BoundedAcceptor;
 import io.raftlog.model.NodeAddress;
@@ -85,13 +86,14 @@ public final class KafkaListener implements AutoCloseable {
     static KafkaApis apis(KafkaBackend backend, InstantSource clock) {
         KafkaApis apis =
                 new KafkaApis(backend.api(), () -> backend.metadata().image().level());
-        new MetadataRequests(backend).serveIn(apis);
+        var creation = new TopicCreation(backend.api(), backend.handlers(), backend.leaders());
+        new MetadataRequests(backend, creation).serveIn(apis);
         new TransactionRequests(backend).serveIn(apis);
         new TransactionListRequests(backend, clock).serveIn(apis);
         new ProduceRequests(backend).serveIn(apis);
         new FetchRequests(backend).serveIn(apis);
         new OffsetRequests(backend).serveIn(apis);
-        var topics = new TopicRequests(backend);
+        var topics = new TopicRequests(backend, creation);
         topics.serveIn(apis);
         new GroupRequests(backend, topics).serveIn(apis);
         new TopicDeletionRequests(backend).serveIn(apis);

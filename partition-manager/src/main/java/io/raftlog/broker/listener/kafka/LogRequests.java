@@ -2,9 +2,9 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.ReplicaHandler;
 import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.common.Futures;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
-import io.raftlog.partition.PartitionReplica;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -80,54 +80,22 @@ final class LogRequests {
                         trimmed.add(trim(topic, partition, result));
                     }
                 });
-        return CompletableFuture.allOf(trimmed.toArray(CompletableFuture[]::new))
-                .thenApply(done -> response);
+        return Futures.all(trimmed).thenApply(done -> response);
     }
 
     private CompletableFuture<?> trim(
             String topic, DeleteRecordsPartition partition, DeleteRecordsPartitionResult result) {
         Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, partition.partitionIndex());
-        Errors invalid = id.map(known -> check(known, partition.offset())).orElse(Errors.UNKNOWN_TOPIC_OR_PARTITION);
-        if (invalid != Errors.NONE) {
-            result.setErrorCode(invalid.code());
-            return CompletableFuture.completedFuture(null);
+        if (id.isEmpty()) {
+            return CompletableFuture.completedFuture(result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code()));
         }
-        long before = partition.offset() == DeleteRecordsRequest.HIGH_WATERMARK
-                ? highWatermark(id.get())
-                : partition.offset();
         return backend.replicas()
-                .trim(id.get(), before)
+                .deleteRecords(id.get(), partition.offset())
                 .handle((logStart, failure) -> failure == null
                         ? result.setLowWatermark(logStart)
                         : result.setErrorCode(
                                 KafkaErrors.of(RequestException.unwrap(failure).code())
                                         .code()));
-    }
-
-    /**
-     * Applies Kafka's rules for DeleteRecords, which refuse a topic that is only compacted. {@code raftlog topic trim}
-     * accepts such a topic, because a restore needs to trim it.
-     */
-    private Errors check(PartitionId id, long offset) {
-        if (backend.replicas().leadingEpoch(id) == 0) {
-            return Errors.NOT_LEADER_OR_FOLLOWER;
-        }
-        if (backend.metadata()
-                .image()
-                .topic(id.topicId())
-                .filter(RegisteredTopic::isOnlyCompacted)
-                .isPresent()) {
-            return Errors.POLICY_VIOLATION;
-        }
-        return offset < DeleteRecordsRequest.HIGH_WATERMARK ? Errors.OFFSET_OUT_OF_RANGE : Errors.NONE;
-    }
-
-    /** Returns 0 if this node has no replica, in which case the request fails anyway. */
-    private long highWatermark(PartitionId id) {
-        return backend.replicas()
-                .status(id)
-                .map(PartitionReplica.Status::highWatermark)
-                .orElse(0L);
     }
 
     private DescribeLogDirsResult directory(DescribeLogDirsRequestData request) {

@@ -1,6 +1,7 @@
 package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.api.TopicCreation;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Broker;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Layout;
 import io.raftlog.metadata.MetadataImage;
@@ -43,12 +44,12 @@ final class MetadataRequests {
 
     private final KafkaBackend backend;
 
-    private final AutoTopicCreation creation;
+    private final TopicCreation creation;
 
-    MetadataRequests(KafkaBackend backend) {
+    MetadataRequests(KafkaBackend backend, TopicCreation creation) {
         this.backend = backend;
 
-        this.creation = new AutoTopicCreation(backend);
+        this.creation = creation;
     }
 
     void serveIn(KafkaApis apis) {
@@ -91,7 +92,7 @@ final class MetadataRequests {
                             && backend.config().kafka().orElseThrow().createsTopics()) {
                         creation.createMissing(caller, names);
                     }
-                    return creation.finished(names);
+                    return creation.awaitCreations(names);
                 })
                 .thenCompose(created -> withLeaders(image -> names.stream().map(image::topic)))
                 .thenApply(image -> response(

@@ -2,6 +2,7 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.common.Futures;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.Isolation;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
@@ -76,7 +77,7 @@ final class OffsetRequests {
                         found.add(find(topic, partition, request, result));
                     }
                 });
-        return CompletableFuture.allOf(found.toArray(CompletableFuture[]::new)).thenApply(done -> response);
+        return Futures.all(found).thenApply(done -> response);
     }
 
     private CompletableFuture<?> find(
@@ -167,7 +168,7 @@ final class OffsetRequests {
                 found.add(epoch(topic.topic(), requested, result));
             }
         });
-        return CompletableFuture.allOf(found.toArray(CompletableFuture[]::new)).thenApply(done -> response);
+        return Futures.all(found).thenApply(done -> response);
     }
 
     private CompletableFuture<?> epoch(String topic, OffsetForLeaderPartition requested, EpochEndOffset response) {

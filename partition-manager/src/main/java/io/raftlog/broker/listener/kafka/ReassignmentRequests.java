@@ -2,6 +2,7 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.MembershipHandler;
 import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.protocol.ErrorCode;
@@ -146,7 +147,7 @@ final class ReassignmentRequests {
                 moves.add(move(topic.name(), partition, result));
             }
         }
-        return CompletableFuture.allOf(moves.toArray(CompletableFuture[]::new)).thenApply(done -> response);
+        return Futures.all(moves).thenApply(done -> response);
     }
 
     private CompletableFuture<?> move(

@@ -2,18 +2,14 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.Caller;
 import io.raftlog.broker.api.Permission;
+import io.raftlog.broker.api.TopicCreation;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
-import io.raftlog.metadata.NodeState;
-import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicConfigs;
-import io.raftlog.metadata.TopicRules;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.Refusal;
-import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.CreateTopicRequest;
-import io.raftlog.protocol.v1.CreateTopicResponse;
 import io.raftlog.protocol.v1.TopicInfo;
 import java.time.Duration;
 import java.util.Collection;
@@ -25,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -33,8 +30,6 @@ import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.InvalidRequestException;
-import org.apache.kafka.common.errors.InvalidTopicException;
-import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsAssignment;
@@ -53,11 +48,11 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.CreatePartitionsRequest;
 import org.apache.kafka.common.requests.CreateTopicsRequest;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Handles CreateTopics and CreatePartitions. A response waits for the {@linkplain LeaderHandler#awaitPreferredLeaders
- * leaders} of the new partitions. It is a success even if that wait times out, because the partitions exist. A request
- * with several faults gets the error that Kafka would find first.
+ * Translates CreateTopics and CreatePartitions for {@link TopicCreation}. A request with several faults gets the error
+ * that Kafka would find first.
  *
  * <p>Thread-safe.
  */
@@ -65,12 +60,12 @@ final class TopicRequests {
     private static final Duration MAX_LEADER_WAIT = Duration.ofMinutes(2);
 
     private final KafkaBackend backend;
-
+    private final TopicCreation creation;
     private final TopicSettings settings;
 
-    TopicRequests(KafkaBackend backend) {
+    TopicRequests(KafkaBackend backend, TopicCreation creation) {
         this.backend = backend;
-
+        this.creation = creation;
         this.settings = new TopicSettings(backend);
     }
 
@@ -82,18 +77,13 @@ final class TopicRequests {
     }
 
     /**
-     * The deadline of the wait for leaders. It expires before the request's timeout, because Kafka's clients would
+     * The time that is left to wait for leaders. It ends before the request's timeout, because Kafka's clients would
      * retry at the timeout, and then get TOPIC_ALREADY_EXISTS.
      */
-    private record Deadline(long nanos) {
-        static Deadline within(int timeoutMs) {
-            long wait = Math.min(Duration.ofMillis(timeoutMs).toNanos() / 5 * 4, MAX_LEADER_WAIT.toNanos());
-            return new Deadline(System.nanoTime() + wait);
-        }
-
-        Duration remaining() {
-            return Duration.ofNanos(nanos - System.nanoTime());
-        }
+    private static Supplier<Duration> leaderWait(int timeoutMs) {
+        long deadlineNanos =
+                System.nanoTime() + Math.min(Duration.ofMillis(timeoutMs).toNanos() / 5 * 4, MAX_LEADER_WAIT.toNanos());
+        return () -> Duration.ofNanos(deadlineNanos - System.nanoTime());
     }
 
     private static <T> Stream<T> namedOnce(Collection<T> topics, Function<T, String> name) {
@@ -123,11 +113,7 @@ final class TopicRequests {
                 error -> refused.apply(name.apply(named.get(0)), error));
         return ApiResults.attempt(
                 () -> newPartitions.thenCompose(count -> {
-                    if (count > TopicRules.MAX_NEW_PARTITIONS) {
-                        throw new PolicyViolationException(
-                                "the request asks for " + count + " new partitions, more than "
-                                        + TopicRules.MAX_NEW_PARTITIONS + " (send several requests)");
-                    }
+                    TopicCreation.requireWithinLimit(count);
                     return Futures.all(byName.values().stream().map(result).toList());
                 }),
                 error -> topics.stream()
@@ -142,7 +128,7 @@ final class TopicRequests {
 
     private CompletableFuture<CreateTopicsResponseData> create(
             CreateTopicsRequestData request, Function<String, Optional<Refusal>> admit) {
-        Deadline deadline = Deadline.within(request.timeoutMs());
+        Supplier<Duration> leaderWait = leaderWait(request.timeoutMs());
         long partitions = namedOnce(request.topics(), CreatableTopic::name)
                 .filter(topic -> !topic.name().equals(Topic.CLUSTER_METADATA_TOPIC_NAME))
                 .mapToLong(this::partitions)
@@ -153,7 +139,12 @@ final class TopicRequests {
                         CompletableFuture.completedFuture(partitions),
                         topic -> {
                             RequestException.throwIfPresent(admit.apply(topic.name()));
-                            return create(topic, request.validateOnly(), deadline);
+                            return creation.requireFreeName(topic.name())
+                                    .thenCompose(free -> creation.create(
+                                            newTopic(topic).setDryRun(request.validateOnly()),
+                                            assignments(topic),
+                                            leaderWait))
+                                    .thenApply(this::result);
                         },
                         (name, error) -> new CreatableTopicResult()
                                 .setName(name)
@@ -172,36 +163,8 @@ final class TopicRequests {
                 : Math.max(0, topic.numPartitions());
     }
 
-    private CompletableFuture<CreatableTopicResult> create(
-            CreatableTopic topic, boolean validateOnly, Deadline deadline) {
-        MetadataImage image = backend.metadata().image();
-        // The name may be free although this node's copy of the metadata still has it.
-        CompletableFuture<MetadataImage> current =
-                collidingTopic(topic.name(), image).isPresent()
-                        ? backend.metadata().freshImage()
-                        : CompletableFuture.completedFuture(image);
-        return current.thenCompose(now ->
-                        backend.handlers().topics().create(newTopic(topic, validateOnly, now), assignments(topic)))
-                .thenApply(CreateTopicResponse::getTopic)
-                .thenCompose(created -> backend.leaders()
-                        .awaitPreferredLeaders(ByteStrings.uuid(created.getTopicId()), 0, deadline.remaining())
-                        .thenApply(led -> result(created)));
-    }
-
-    /** The topic with this name, or with one that differs only in '.' and '_', which Kafka treats as a collision. */
-    static Optional<String> collidingTopic(String name, MetadataImage image) {
-        return image.topic(name).isPresent() || !Topic.hasCollisionChars(name)
-                ? image.topic(name).map(RegisteredTopic::name)
-                : image.topics().keySet().stream()
-                        .filter(other -> Topic.hasCollision(name, other))
-                        .findFirst();
-    }
-
-    private CreateTopicRequest newTopic(CreatableTopic topic, boolean validateOnly, MetadataImage image) {
-        RequestException.throwIfPresent(TopicRules.checkNewName(topic.name(), image));
-        collidingTopic(topic.name(), image).ifPresent(other -> {
-            throw new InvalidTopicException("topic " + topic.name() + " collides with the existing topic " + other);
-        });
+    /** Kafka requests a default with -1, and refuses the 0 with which a {@link CreateTopicRequest} does so. */
+    private CreateTopicRequest.Builder newTopic(CreatableTopic topic) {
         Map<String, String> configs = new HashMap<>();
         for (CreatableTopicConfig config : topic.configs()) {
             if (config.value() == null) {
@@ -209,9 +172,9 @@ final class TopicRequests {
             }
             configs.put(config.name(), config.value());
         }
+        // Kafka reports invalid configs before invalid partitions.
         RequestException.throwIfPresent(TopicConfigs.check(configs, 1));
         List<List<Integer>> assignments = assignments(topic);
-        requireProposable(assignments, image);
         int replicas = assignments.isEmpty()
                 ? topic.replicationFactor()
                 : assignments.get(0).size();
@@ -220,16 +183,11 @@ final class TopicRequests {
         } else if (partitions(topic) == 0) {
             throw new InvalidPartitionsException("a topic has at least one partition");
         }
-        int replicationFactor = replicas == CreateTopicsRequest.NO_REPLICATION_FACTOR
-                ? backend.config().topicDefaults().replicationFactor()
-                : TopicRules.oddReplicationFactor(replicas, activeNodes(image));
         return CreateTopicRequest.newBuilder()
                 .setName(topic.name())
                 .setPartitions(partitions(topic))
-                .setReplicationFactor(replicationFactor)
-                .putAllConfigs(configs)
-                .setDryRun(validateOnly)
-                .build();
+                .setReplicationFactor(Math.max(0, replicas))
+                .putAllConfigs(configs);
     }
 
     /** The replicas of each partition. */
@@ -246,19 +204,6 @@ final class TopicRequests {
                         .orElseThrow(() -> new InvalidReplicaAssignmentException("partition " + partition
                                 + " has no assignment (number the partitions from 0, each once)")))
                 .toList();
-    }
-
-    /** Bounds the size of the assignments, so that they fit into a command. The metadata group validates the rest. */
-    private static void requireProposable(List<List<Integer>> assignments, MetadataImage image) {
-        if (assignments.stream().anyMatch(nodes -> nodes.size() > image.nodes().size())) {
-            throw new InvalidReplicaAssignmentException("an assignment has more nodes than the cluster");
-        }
-    }
-
-    private static int activeNodes(MetadataImage image) {
-        return (int) image.nodes().keySet().stream()
-                .filter(node -> image.membership().state(node) == NodeState.ACTIVE)
-                .count();
     }
 
     private CreatableTopicResult result(TopicInfo topic) {
@@ -278,7 +223,7 @@ final class TopicRequests {
     }
 
     private CompletableFuture<CreatePartitionsResponseData> addPartitions(CreatePartitionsRequestData request) {
-        Deadline deadline = Deadline.within(request.timeoutMs());
+        Supplier<Duration> leaderWait = leaderWait(request.timeoutMs());
         // How many partitions are new depends on how many there are now.
         CompletableFuture<MetadataImage> current = backend.metadata().freshImage();
         CompletableFuture<Long> newPartitions = current.thenApply(image -> namedOnce(
@@ -292,8 +237,13 @@ final class TopicRequests {
                         request.topics(),
                         CreatePartitionsTopic::name,
                         newPartitions,
-                        topic -> current.thenCompose(
-                                        image -> addPartitions(topic, request.validateOnly(), image, deadline))
+                        topic -> current.thenCompose(image -> creation.addPartitions(
+                                        image,
+                                        topic.name(),
+                                        topic.count(),
+                                        assignments(topic),
+                                        request.validateOnly(),
+                                        leaderWait))
                                 .thenApply(led -> new CreatePartitionsTopicResult().setName(topic.name())),
                         (name, error) -> new CreatePartitionsTopicResult()
                                 .setName(name)
@@ -302,35 +252,11 @@ final class TopicRequests {
                 .thenApply(results -> new CreatePartitionsResponseData().setResults(results));
     }
 
-    private CompletableFuture<?> addPartitions(
-            CreatePartitionsTopic entry, boolean validateOnly, MetadataImage image, Deadline deadline) {
-        RegisteredTopic topic = image.topic(entry.name())
-                .orElseThrow(() -> new RequestException(
-                        TopicRules.unknownTopic(entry.name(), image.topics().keySet())));
-        int before = topic.partitions().size();
-        if (entry.count() <= before) {
-            throw new InvalidPartitionsException(
-                    "the topic already has " + before + " partitions; " + entry.count() + " would be no increase");
-        } else if (entry.assignments() != null && entry.assignments().size() != entry.count() - before) {
-            throw new InvalidReplicaAssignmentException("each new partition needs one assignment (or give null)");
-        }
-        List<List<Integer>> assignments = entry.assignments() == null
-                ? List.of()
-                : entry.assignments().stream()
+    private static @Nullable List<List<Integer>> assignments(CreatePartitionsTopic topic) {
+        return topic.assignments() == null
+                ? null
+                : topic.assignments().stream()
                         .map(CreatePartitionsAssignment::brokerIds)
                         .toList();
-        requireProposable(assignments, image);
-        // Kafka's protocol has no flag to accept that keys move to other partitions.
-        var change = AlterTopicRequest.newBuilder()
-                .setName(topic.name())
-                .setPartitions(entry.count())
-                .setAcceptKeyOrderBreak(true)
-                .setDryRun(validateOnly)
-                .build();
-        return backend.handlers()
-                .topics()
-                .alter(change, assignments)
-                .thenCompose(
-                        added -> backend.leaders().awaitPreferredLeaders(topic.id(), before, deadline.remaining()));
     }
 }

@@ -1,6 +1,5 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.listener.kafka.ConfigChange.Operation;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
@@ -10,8 +9,6 @@ import io.raftlog.protocol.Names;
 import io.raftlog.protocol.v1.AlterTopicRequest;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -98,28 +95,21 @@ final class TopicSettings implements ConfigResources {
                 backend.handlers().topics().alter(topicChange(name, change, validateOnly, current), List.of()));
     }
 
-    /** Includes only the keys that the client changes, so that a concurrent change to other keys is kept. */
     private static AlterTopicRequest topicChange(
             String name, ConfigChange change, boolean validateOnly, MetadataImage image) {
         Optional<RegisteredTopic> topic = image.topic(name);
         Map<String, String> before = topic.isPresent() ? topic.get().configs() : Map.of();
-        Map<String, String> set = new HashMap<>(change.applyTo(before, DEFINITIONS));
+        ConfigChange.Delta delta = change.delta(before, DEFINITIONS);
         if (topic.isEmpty()) {
             RequestException.throwIfPresent(Names.check("topic name", name));
-            throw new RequestException(TopicConfigs.check(set, 1)
+            throw new RequestException(TopicConfigs.check(delta.set(), 1)
                     .orElseGet(
                             () -> TopicRules.unknownTopic(name, image.topics().keySet())));
         }
-        Set<String> changed = new HashSet<>(change.replacesAll() ? before.keySet() : Set.of());
-        change.operations().stream().map(Operation::key).forEach(changed::add);
-        set.keySet().retainAll(changed);
-        Set<String> unset = new HashSet<>(changed);
-        unset.removeAll(set.keySet());
-        unset.retainAll(DEFINITIONS.names());
         return AlterTopicRequest.newBuilder()
                 .setName(name)
-                .putAllSetConfigs(set)
-                .addAllUnsetConfigs(unset)
+                .putAllSetConfigs(delta.set())
+                .addAllUnsetConfigs(delta.unset())
                 .setDryRun(validateOnly)
                 .build();
     }

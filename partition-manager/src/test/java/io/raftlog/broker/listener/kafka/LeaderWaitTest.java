@@ -3,6 +3,7 @@ package io.raftlog.broker.listener.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.api.LeaderHandler;
+import io.raftlog.broker.api.LeaderHandler.Election.Outcome;
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.api.MemoryPartition;
 import io.raftlog.broker.cluster.liveness.Liveness;
@@ -10,12 +11,9 @@ import io.raftlog.broker.cluster.liveness.PreVoteRequest;
 import io.raftlog.broker.cluster.liveness.PreVoteResponse;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.metadata.RegisteredTopic;
-import io.raftlog.model.PartitionId;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -95,17 +93,24 @@ class LeaderWaitTest {
     }
 
     @Test
-    void anElectionWaitReturnsThePartitionsThatTimedOut() throws NodeStartException {
-        PartitionId stuck = node.topic("stuck", 1).partitionId(0);
+    void anElectionTimesOutOnlyWhereThePreferredReplicaDoesNotLead() throws NodeStartException {
+        MemoryPartition stuck = node.host(node.topic("stuck", 1).partitionId(0));
+        stuck.leaderId = NO_LEADER;
+        partition.leaderId = NO_LEADER;
         try (Liveness liveness = MemoryBackend.livenessWithoutPeers()) {
-            var timedOut = MemoryBackend.of(node, liveness)
+            var elections = MemoryBackend.of(node, liveness)
                     .leaders()
-                    .awaitLeaders(Map.of(partition.id(), OTHER, stuck, OTHER), TIMEOUT);
-            partition.leaderId = OTHER;
+                    .elect(List.of(partition.id(), stuck.id()), /* unclean= */ false, TIMEOUT);
+            partition.leaderId = topic.partitions().get(0).preferredLeader();
             node.runTimers();
             node.runTimers();
 
-            assertThat(timedOut).isCompletedWithValue(Set.of(stuck));
+            assertThat(elections).isCompleted();
+            assertThat(elections.join())
+                    .hasEntrySatisfying(
+                            partition.id(), it -> assertThat(it.outcome()).isEqualTo(Outcome.ELECTED))
+                    .hasEntrySatisfying(
+                            stuck.id(), it -> assertThat(it.outcome()).isEqualTo(Outcome.TIMED_OUT));
         }
     }
 

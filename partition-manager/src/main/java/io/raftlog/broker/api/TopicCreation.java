@@ -1,0 +1,200 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.common.Futures;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.NodeState;
+import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.TopicRules;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.AlterTopicRequest;
+import io.raftlog.protocol.v1.CreateTopicRequest;
+import io.raftlog.protocol.v1.CreateTopicResponse;
+import io.raftlog.protocol.v1.TopicInfo;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates topics and partitions as Kafka's clients expect it, on top of {@link TopicHandler}. Names must not collide,
+ * even replication factors are rounded, and missing topics can be created automatically. A future waits for the
+ * {@linkplain LeaderHandler#awaitPreferredLeaders leaders} of the new partitions. It succeeds even if that wait times
+ * out, because the partitions exist.
+ *
+ * <p>Thread-safe.
+ */
+public final class TopicCreation {
+    private static final Logger LOG = LoggerFactory.getLogger(TopicCreation.class);
+
+    /** Metadata requests carry no timeout. The shortest default among clients is five seconds. */
+    private static final Duration AUTO_CREATION_LEADER_WAIT = Duration.ofSeconds(3);
+
+    private final Api api;
+    private final TopicHandler topics;
+    private final MetadataHandler metadata;
+    private final LeaderHandler leaders;
+
+    /** Automatic creations by topic name. Concurrent requests share one proposal and one wait for leaders. */
+    private final Map<String, CompletableFuture<Void>> inFlight = new ConcurrentHashMap<>();
+
+    public TopicCreation(Api api, Handlers handlers, LeaderHandler leaders) {
+        this.api = api;
+        this.topics = handlers.topics();
+        this.metadata = handlers.metadata();
+        this.leaders = leaders;
+    }
+
+    /** Throws if the topics of one request together add too many partitions. */
+    public static void requireWithinLimit(long newPartitions) {
+        if (newPartitions > TopicRules.MAX_NEW_PARTITIONS) {
+            throw new RequestException(
+                    ErrorCode.LIMIT_EXCEEDED,
+                    "the request asks for " + newPartitions + " new partitions, more than "
+                            + TopicRules.MAX_NEW_PARTITIONS,
+                    "send several requests");
+        }
+    }
+
+    /** Fails unless a new topic can have this name. */
+    public CompletableFuture<Void> requireFreeName(String name) {
+        MetadataImage image = metadata.image();
+        // The name may be free although this node's copy of the metadata still has it.
+        return (collidingTopic(name, image).isPresent()
+                        ? metadata.freshImage()
+                        : CompletableFuture.completedFuture(image))
+                .thenAccept(current -> RequestException.throwIfPresent(checkName(name, current)));
+    }
+
+    private static Optional<Refusal> checkName(String name, MetadataImage image) {
+        return TopicRules.checkNewName(name, image)
+                .or(() -> collidingTopic(name, image)
+                        .map(other -> Refusal.of(
+                                ErrorCode.INVALID_NAME,
+                                "topic " + name + " collides with the existing topic " + other)));
+    }
+
+    /** The topic with this name, or with one that differs only in '.' and '_', which Kafka treats as a collision. */
+    private static Optional<String> collidingTopic(String name, MetadataImage image) {
+        String unified = name.replace('.', '_');
+        return unified.contains("_")
+                ? image.topics().keySet().stream()
+                        .filter(other -> other.replace('.', '_').equals(unified))
+                        .findFirst()
+                : image.topic(name).map(RegisteredTopic::name);
+    }
+
+    /**
+     * Creates a topic whose name has passed {@link #requireFreeName}.
+     *
+     * @param assignments as for {@link TopicHandler#create}
+     * @param leaderWait the time that is left to wait for leaders
+     */
+    public CompletableFuture<TopicInfo> create(
+            CreateTopicRequest.Builder request, List<List<Integer>> assignments, Supplier<Duration> leaderWait) {
+        MetadataImage image = metadata.image();
+        requireProposable(assignments, image);
+        int activeNodes = (int) image.nodes().keySet().stream()
+                .filter(node -> image.membership().state(node) == NodeState.ACTIVE)
+                .count();
+        request.setReplicationFactor(TopicRules.oddReplicationFactor(request.getReplicationFactor(), activeNodes));
+        return topics.create(request.build(), assignments)
+                .thenApply(CreateTopicResponse::getTopic)
+                .thenCompose(topic -> leaders.awaitPreferredLeaders(
+                                ByteStrings.uuid(topic.getTopicId()), 0, leaderWait.get())
+                        .thenApply(led -> topic));
+    }
+
+    /**
+     * Raises a topic's number of partitions to {@code count}, although keys then move to other partitions.
+     *
+     * @param image a fresh image
+     * @param assignments the nodes of each new partition; null to let the cluster choose
+     */
+    public CompletableFuture<?> addPartitions(
+            MetadataImage image,
+            String name,
+            int count,
+            @Nullable List<List<Integer>> assignments,
+            boolean dryRun,
+            Supplier<Duration> leaderWait) {
+        RegisteredTopic topic = TopicHandler.require(image, name);
+        int before = topic.partitions().size();
+        if (count <= before) {
+            throw new RequestException(
+                    ErrorCode.INVALID_PARTITION_COUNT,
+                    "the topic already has " + before + " partitions; " + count + " would be no increase",
+                    "");
+        } else if (assignments != null && assignments.size() != count - before) {
+            throw new RequestException(
+                    ErrorCode.INVALID_PLACEMENT, "each new partition needs one assignment", "or give null");
+        }
+        List<List<Integer>> nodes = Objects.requireNonNullElse(assignments, List.of());
+        requireProposable(nodes, image);
+        var change = AlterTopicRequest.newBuilder()
+                .setName(name)
+                .setPartitions(count)
+                .setAcceptKeyOrderBreak(true)
+                .setDryRun(dryRun);
+        return topics.alter(change.build(), nodes)
+                .thenCompose(added -> leaders.awaitPreferredLeaders(topic.id(), before, leaderWait.get()));
+    }
+
+    /** Bounds the size of the assignments, so that they fit into a command. The metadata group validates the rest. */
+    private static void requireProposable(List<List<Integer>> assignments, MetadataImage image) {
+        if (assignments.stream().anyMatch(nodes -> nodes.size() > image.nodes().size())) {
+            throw new RequestException(
+                    ErrorCode.INVALID_PLACEMENT, "an assignment has more nodes than the cluster", "");
+        }
+    }
+
+    /** Starts to create those of the topics that are missing and may be created. */
+    public void createMissing(Caller caller, Collection<String> names) {
+        for (String name : names) {
+            CompletableFuture<Void> creation = new CompletableFuture<>();
+            if (checkName(name, metadata.image()).isEmpty() && inFlight.putIfAbsent(name, creation) == null) {
+                createWithDefaults(caller, name).whenComplete((done, failure) -> {
+                    inFlight.remove(name);
+                    if (failure == null || RequestException.find(failure).isPresent()) {
+                        creation.complete(null); // After a refusal, the client sees an unknown topic.
+                    } else {
+                        creation.completeExceptionally(failure);
+                    }
+                });
+            }
+        }
+    }
+
+    /** Completes when {@link #createMissing} is no longer creating any of these topics, successfully or not. */
+    public CompletableFuture<?> awaitCreations(Collection<String> names) {
+        return Futures.all(
+                names.stream().map(inFlight::get).filter(Objects::nonNull).toList());
+    }
+
+    private CompletableFuture<?> createWithDefaults(Caller caller, String name) {
+        return api.admit(caller, Permission.Operation.CREATE.topic(name))
+                .map(refusal -> new RequestException(refusal).<CreateTopicResponse>toFuture())
+                .orElseGet(() -> topics.create(
+                        CreateTopicRequest.newBuilder().setName(name).build(), List.of()))
+                .exceptionally(failure -> {
+                    RequestException refused = RequestException.unwrap(failure);
+                    if (refused.code() == ErrorCode.TOPIC_EXISTS) {
+                        return null; // Another node has created it first.
+                    }
+                    LOG.info("cannot create topic {} for a client: {}", name, refused.refusal());
+                    throw refused;
+                })
+                .thenCompose(exists -> metadata.topic(name))
+                .thenCompose(topic -> leaders.awaitPreferredLeaders(topic.id(), 0, AUTO_CREATION_LEADER_WAIT));
+    }
+}
