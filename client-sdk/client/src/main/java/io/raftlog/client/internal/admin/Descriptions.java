@@ -6,13 +6,16 @@ import io.raftlog.client.admin.QuarantinedReplica;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.admin.TopicDescription;
+import io.raftlog.client.admin.TransactionListing;
 import io.raftlog.client.routing.CachedCluster;
 import io.raftlog.client.routing.CachedTopic;
 import io.raftlog.client.routing.ClientWire;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.GetNodeStatusResponse;
+import io.raftlog.protocol.v1.ListedTransaction;
 import io.raftlog.protocol.v1.Notice;
 import io.raftlog.protocol.v1.TopicInfo;
 import java.time.Duration;
@@ -139,5 +142,28 @@ final class Descriptions {
                 node.getNewestLevel(),
                 node.getMaxHeapBytes(),
                 node.getJavaVersion());
+    }
+
+    static TransactionListing transaction(ListedTransaction wire) {
+        return new TransactionListing(
+                wire.getTransaction().getTransactionalId(),
+                wire.getTransaction().getProducerId(),
+                wire.getTransaction().getProducerEpoch(),
+                switch (wire.getState()) {
+                    case COMMITTING -> TransactionListing.State.COMMITTING;
+                    case ABORTING -> TransactionListing.State.ABORTING;
+                    case OPEN, STATE_UNSPECIFIED, UNRECOGNIZED -> TransactionListing.State.OPEN;
+                },
+                wire.getGroupId().isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(new TransactionListing.Member(
+                                wire.getGroupId(),
+                                ByteStrings.uuid(wire.getMemberId()).toString())),
+                Duration.ofMillis(wire.getAgeMs()),
+                Duration.ofMillis(wire.getTimeoutMs()),
+                wire.getPartitionsList().stream()
+                        .flatMap(topic -> topic.getPartitionsList().stream()
+                                .map(partition -> new TopicPartition(topic.getName(), partition)))
+                        .toList());
     }
 }

@@ -10,6 +10,7 @@ import io.raftlog.client.admin.OffsetReset;
 import io.raftlog.client.routing.ClientWire;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.v1.AssignedTopic;
+import io.raftlog.protocol.v1.GetGroupLagResponse;
 import io.raftlog.protocol.v1.GroupInfo;
 import io.raftlog.protocol.v1.GroupMember;
 import io.raftlog.protocol.v1.MemberProgress;
@@ -95,6 +96,12 @@ final class GroupDescriptions {
                         new TopicPartition(topic, progress.getPartition().getPartition()),
                         progress.getInFlightOffset(),
                         Duration.ofMillis(progress.getInFlightMs())));
+    }
+
+    /** Throws the error of any group entry. A node that is no longer the coordinator reports its error there. */
+    static GetGroupLagResponse checkGroupErrors(GetGroupLagResponse response) {
+        response.getGroupsList().forEach(ClientWire::checkError);
+        return response;
     }
 
     static GroupLag lag(io.raftlog.protocol.v1.GroupLag lag) {

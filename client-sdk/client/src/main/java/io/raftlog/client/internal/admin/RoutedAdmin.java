@@ -30,19 +30,32 @@ import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.AbortTransactionRequest;
 import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.AlterTopicResponse;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.CreateTopicRequest;
 import io.raftlog.protocol.v1.CreateTopicResponse;
+import io.raftlog.protocol.v1.DeleteGroupRequest;
 import io.raftlog.protocol.v1.DeleteTopicRequest;
+import io.raftlog.protocol.v1.DescribeGroupRequest;
+import io.raftlog.protocol.v1.GetGroupHistoryRequest;
+import io.raftlog.protocol.v1.GetGroupLagRequest;
 import io.raftlog.protocol.v1.GetNodeStatusRequest;
+import io.raftlog.protocol.v1.GroupsGrpc;
+import io.raftlog.protocol.v1.ListGroupsRequest;
+import io.raftlog.protocol.v1.ListTransactionsRequest;
 import io.raftlog.protocol.v1.RaiseLevelRequest;
 import io.raftlog.protocol.v1.RaiseLevelResponse;
+import io.raftlog.protocol.v1.ResetOffsetsRequest;
 import io.raftlog.protocol.v1.TopicInfo;
+import io.raftlog.protocol.v1.TopicToReset;
+import io.raftlog.protocol.v1.TransactionsGrpc;
 import io.raftlog.protocol.v1.TrimPartitionRequest;
 import io.raftlog.protocol.v1.TrimPartitionResponse;
+import io.raftlog.protocol.v1.UndoResetRequest;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -57,15 +70,11 @@ import java.util.stream.Stream;
 public final class RoutedAdmin implements Admin {
     private final ClusterRouter router;
 
-    private final GroupQueries groups;
-    private final TransactionQueries transactions;
     private final Executor callbacks;
 
     public RoutedAdmin(ClusterRouter router, Executor callbacks) {
         this.router = router;
 
-        this.groups = new GroupQueries(router);
-        this.transactions = new TransactionQueries(router);
         this.callbacks = callbacks;
     }
 
@@ -238,48 +247,122 @@ public final class RoutedAdmin implements Admin {
 
     @Override
     public CompletableFuture<List<GroupListing>> listGroups() {
-        return forApplications(groups.list());
+        return forApplications(router.callCoordinator(
+                        GroupsGrpc.getListGroupsMethod(), ListGroupsRequest.getDefaultInstance())
+                .thenApply(response -> response.getGroupsList().stream()
+                        .map(group -> new GroupListing(
+                                group.getGroupId(), GroupDescriptions.state(group.getState()), group.getMembers()))
+                        .toList()));
     }
 
     @Override
     public CompletableFuture<GroupDescription> describeGroup(String groupId) {
-        return forApplications(groups.describe(groupId));
+        return forApplications(router.callCoordinator(
+                        GroupsGrpc.getDescribeGroupMethod(),
+                        DescribeGroupRequest.newBuilder().setGroupId(groupId).build())
+                .thenApply(response -> GroupDescriptions.group(response.getGroup())));
     }
 
     @Override
     public CompletableFuture<GroupLag> groupLag(String groupId) {
-        return forApplications(groups.lag(groupId));
+        return forApplications(router.callCoordinator(
+                        GroupsGrpc.getGetGroupLagMethod(),
+                        GetGroupLagRequest.newBuilder().addGroupIds(groupId).build(),
+                        GroupDescriptions::checkGroupErrors,
+                        router.requestTimeout())
+                .thenApply(response -> {
+                    if (response.getGroupsCount() != 1) {
+                        throw new CallFailedException(Failure.of(
+                                ErrorCode.INTERNAL,
+                                "requested the lag of one group, got " + response.getGroupsCount()));
+                    }
+                    return GroupDescriptions.lag(response.getGroups(0));
+                }));
     }
 
     @Override
     public CompletableFuture<List<GroupRebalance>> groupHistory(String groupId, int limit) {
-        return forApplications(groups.history(groupId, limit));
+        return forApplications(router.callCoordinator(
+                        GroupsGrpc.getGetGroupHistoryMethod(),
+                        GetGroupHistoryRequest.newBuilder()
+                                .setGroupId(groupId)
+                                .setLimit(limit)
+                                .build())
+                .thenApply(response -> response.getRebalancesList().stream()
+                        .map(GroupDescriptions::rebalance)
+                        .toList()));
     }
 
     @Override
     public CompletableFuture<OffsetReset> resetOffsets(
             String groupId, OffsetReset.Scope scope, OffsetReset.Target target, ChangeMode mode) {
-        return forApplications(groups.reset(groupId, scope, target, mode));
+        ResetOffsetsRequest.Builder request =
+                ResetOffsetsRequest.newBuilder().setGroupId(groupId).setApply(mode == ChangeMode.APPLY);
+        scope.topics()
+                .forEach((topic, partitions) -> request.addTopics(
+                        TopicToReset.newBuilder().setTopic(topic).addAllPartitions(partitions)));
+        if (target instanceof OffsetReset.Target.Beginning) {
+            request.setEarliest(true);
+        } else if (target instanceof OffsetReset.Target.End) {
+            request.setLatest(true);
+        } else if (target instanceof OffsetReset.Target.Offset to) {
+            request.setOffset(to.offset());
+        } else if (target instanceof OffsetReset.Target.Time to) {
+            request.setTimestamp(to.time().toEpochMilli());
+        } else if (target instanceof OffsetReset.Target.By by) {
+            request.setShiftBy(by.records());
+        } else {
+            throw new AssertionError(target);
+        }
+        return forApplications(router.changeAtCoordinator(GroupsGrpc.getResetOffsetsMethod(), request.build())
+                .thenApply(response -> new OffsetReset(
+                        groupId,
+                        response.getApplied(),
+                        GroupDescriptions.moves(response.getMovesList()),
+                        Optional.empty())));
     }
 
     @Override
     public CompletableFuture<OffsetReset> undoReset(String groupId, ChangeMode mode) {
-        return forApplications(groups.undo(groupId, mode));
+        return forApplications(router.changeAtCoordinator(
+                        GroupsGrpc.getUndoResetMethod(),
+                        UndoResetRequest.newBuilder()
+                                .setGroupId(groupId)
+                                .setApply(mode == ChangeMode.APPLY)
+                                .build())
+                .thenApply(response -> new OffsetReset(
+                        groupId,
+                        response.getApplied(),
+                        GroupDescriptions.moves(response.getMovesList()),
+                        Optional.of(Instant.ofEpochMilli(response.getResetAtMs())))));
     }
 
     @Override
     public CompletableFuture<Void> deleteGroup(String groupId) {
-        return forApplications(groups.delete(groupId));
+        return forApplications(router.changeAtCoordinator(
+                        GroupsGrpc.getDeleteGroupMethod(),
+                        DeleteGroupRequest.newBuilder().setGroupId(groupId).build())
+                .thenAccept(response -> {}));
     }
 
     @Override
     public CompletableFuture<List<TransactionListing>> listTransactions() {
-        return forApplications(transactions.list());
+        return forApplications(router.callCoordinator(
+                        TransactionsGrpc.getListTransactionsMethod(), ListTransactionsRequest.getDefaultInstance())
+                .thenApply(response -> response.getTransactionsList().stream()
+                        .map(Descriptions::transaction)
+                        .toList()));
     }
 
     @Override
     public CompletableFuture<Void> abortTransaction(String id) {
-        return forApplications(transactions.abort(id));
+        // Not retried after an unknown outcome, because the producer may have begun its next transaction.
+        return forApplications(router.changeAtCoordinator(
+                        TransactionsGrpc.getAbortTransactionMethod(),
+                        AbortTransactionRequest.newBuilder()
+                                .setTransactionalId(id)
+                                .build())
+                .thenAccept(response -> {}));
     }
 
     @Override

@@ -11,7 +11,7 @@ import io.raftlog.protocol.v1.GetGroupLagResponse;
 import io.raftlog.protocol.v1.GroupLag;
 import org.junit.jupiter.api.Test;
 
-class GroupQueriesTest {
+class GroupDescriptionsTest {
     private static final Error ELSEWHERE =
             Error.newBuilder().setCode(ErrorCode.NOT_COORDINATOR.id()).build();
 
@@ -21,7 +21,7 @@ class GroupQueriesTest {
                 .addGroups(GroupLag.newBuilder().setGroupId("billing").setError(ELSEWHERE))
                 .build();
 
-        assertNotCoordinator(() -> GroupQueries.checkGroupErrors(response));
+        assertNotCoordinator(() -> GroupDescriptions.checkGroupErrors(response));
     }
 
     @Test
@@ -37,7 +37,7 @@ class GroupQueriesTest {
                 .build();
 
         ClientWire.checkError(response);
-        assertThat(GroupQueries.checkGroupErrors(response)).isSameAs(response);
+        assertThat(GroupDescriptions.checkGroupErrors(response)).isSameAs(response);
     }
 
     private static void assertNotCoordinator(Runnable check) {
