@@ -2,21 +2,24 @@ package io.raftlog.client.internal;
 
 import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.ConsumerRecords;
+import io.raftlog.client.HandlerOptions;
 import io.raftlog.client.RecordHandler;
 import io.raftlog.client.error.DecodingException;
 import io.raftlog.client.group.KeyOrderedQueue;
 import io.raftlog.client.group.KeyOrderedQueue.Task;
 import io.raftlog.client.routing.ClientTimer;
+import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.TopicPartition;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
-import java.util.function.Consumer;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 /**
@@ -39,15 +42,17 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
         default void ended(TopicPartition partition) {}
     }
 
-    private final KeyOrderedQueue<ConsumerRecord<K, V>> work;
-    private final Function<ConsumerRecord<K, V>, Object> laneOf;
-    private final int resumeAt;
+    private static final AtomicInteger THREAD_IDS = new AtomicInteger();
+
+    private final String name;
     private final RecordHandler<K, V> handler;
-    private final List<Duration> retryDelays;
     private final Results<K, V> results;
-    private final Consumer<Throwable> stop;
-    private final ExecutorService workers;
+    private final HandlerOptions options;
+    private final Function<ConsumerRecord<K, V>, Object> laneOf;
     private final ClientTimer timer;
+    private final KeyOrderedQueue<ConsumerRecord<K, V>> work;
+    private final ExecutorService workers;
+    private final CompletableFuture<Void> stopRequested = new CompletableFuture<>();
     private volatile Runnable progressed = () -> {};
 
     // Guarded by this object's monitor, like the queue.
@@ -57,32 +62,38 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
     private boolean retryScheduled;
 
     /**
+     * Starts no thread before the first record is delivered.
+     *
      * @param laneOf gives the ordering key of a record; records of a partition with equal keys are processed in order
      * @param permits how many records may be started before {@link #permit} is called
-     * @param resumeAt reading a paused partition resumes at this many unfinished records
-     * @param stop called with the reason if processing cannot continue
      */
     HandlerProcessing(
-            int concurrency,
+            String groupId,
+            RecordHandler<K, V> handler,
+            Results<K, V> results,
+            HandlerOptions options,
             Function<ConsumerRecord<K, V>, Object> laneOf,
             long permits,
-            int resumeAt,
-            RecordHandler<K, V> handler,
-            List<Duration> retryDelays,
-            Results<K, V> results,
-            Consumer<Throwable> stop,
-            ExecutorService workers,
             ClientTimer timer) {
-        this.work = new KeyOrderedQueue<>(concurrency);
+        this.name = "raftlog-handler-" + groupId + "-" + THREAD_IDS.incrementAndGet();
+        this.handler = handler;
+        this.results = results;
+        this.options = options;
         this.laneOf = laneOf;
         this.permits = permits;
-        this.resumeAt = resumeAt;
-        this.handler = handler;
-        this.retryDelays = retryDelays;
-        this.results = results;
-        this.stop = stop;
-        this.workers = workers;
         this.timer = timer;
+        this.work = new KeyOrderedQueue<>(options.concurrency());
+        this.workers = Executors.newFixedThreadPool(options.concurrency(), DaemonThreads.named(name));
+    }
+
+    /** The name of the subscription's threads. */
+    String name() {
+        return name;
+    }
+
+    /** Completes when the subscription must stop; exceptionally if the reason is a failure. */
+    CompletableFuture<Void> stopRequested() {
+        return stopRequested;
     }
 
     /** The lane of a record is its key; records without a key share one. */
@@ -161,8 +172,9 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
 
     private void failed(Task<ConsumerRecord<K, V>> task, Exception why) {
         // The same bytes will fail to decode next time, too.
-        if (!(why instanceof DecodingException) && task.attempts() <= retryDelays.size()) {
-            Duration delay = retryDelays.get(task.attempts() - 1);
+        if (!(why instanceof DecodingException)
+                && task.attempts() <= options.retryDelays().size()) {
+            Duration delay = options.retryDelays().get(task.attempts() - 1);
             synchronized (this) {
                 // The retry needs no new permit.
                 permits = permits == Long.MAX_VALUE ? permits : permits + 1;
@@ -184,7 +196,7 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
             stopped = true;
             work.park(task, timer.clock().nanoTime(), 0);
         }
-        stop.accept(why);
+        stopRequested.completeExceptionally(why);
         settled(task.partition());
     }
 
@@ -198,7 +210,7 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
     private void settled(TopicPartition partition) {
         boolean wakeReader;
         synchronized (this) {
-            wakeReader = work.isLeaving(partition) || work.inFlight(partition) == resumeAt;
+            wakeReader = work.isLeaving(partition) || work.inFlight(partition) == resumeThreshold();
             dispatch();
             notifyAll();
         }
@@ -207,8 +219,9 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
         }
     }
 
-    /** Waits until no record is being processed. The caller must ensure that no new record starts meanwhile. */
-    synchronized void awaitIdle() {
+    /** Starts no further records, waits for those being processed, and ends the worker threads. */
+    synchronized void shutdown() {
+        stop();
         boolean interrupted = false;
         while (work.running() > 0) {
             try {
@@ -217,6 +230,7 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
                 interrupted = true;
             }
         }
+        workers.shutdown();
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
@@ -227,14 +241,14 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
         stopped = true;
     }
 
-    /** Ends the subscription for this reason. */
-    void stop(Throwable why) {
-        stop.accept(why);
+    /** Whether reading must pause, because too many records of the partition are held in memory. */
+    synchronized boolean mustPause(TopicPartition partition, boolean paused) {
+        int inFlight = work.inFlight(partition) + results.held(partition);
+        return paused ? inFlight > resumeThreshold() : inFlight >= options.maxInFlight();
     }
 
-    /** How many records of the partition were delivered and are still held in memory. */
-    synchronized int inFlight(TopicPartition partition) {
-        return work.inFlight(partition) + results.held(partition);
+    private int resumeThreshold() {
+        return options.maxInFlight() / 2;
     }
 
     @Override

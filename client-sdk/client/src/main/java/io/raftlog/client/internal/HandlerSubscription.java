@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,39 +18,23 @@ final class HandlerSubscription<K, V> implements Subscription {
 
     private final SubscribedConsumer<K, V> consumer;
     private final HandlerProcessing<K, V> work;
-    private final ExecutorService workers;
-    private final int maxInFlight;
-    private final int resumeAt;
-    private final Set<AutoCloseable> open;
     private final AutoCloseable resource;
-    private final String name;
+    private final Set<AutoCloseable> open;
     private final Set<TopicPartition> full = new HashSet<>();
     private final CompletableFuture<Void> cause;
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
-    /**
-     * @param cause completes with the reason when processing must stop
-     * @param resource a resource that is closed when the subscription ends
-     */
+    /** The subscription closes {@code consumer} and {@code resource} when it ends. */
     HandlerSubscription(
             SubscribedConsumer<K, V> consumer,
             HandlerProcessing<K, V> work,
-            ExecutorService workers,
-            int maxInFlight,
-            int resumeAt,
-            Set<AutoCloseable> open,
-            CompletableFuture<Void> cause,
             AutoCloseable resource,
-            String name) {
+            Set<AutoCloseable> open) {
         this.consumer = consumer;
         this.work = work;
-        this.workers = workers;
-        this.maxInFlight = maxInFlight;
-        this.resumeAt = resumeAt;
-        this.open = open;
-        this.cause = cause;
         this.resource = resource;
-        this.name = name;
+        this.open = open;
+        this.cause = work.stopRequested();
         work.onProgress(consumer::wakeup);
     }
 
@@ -61,7 +44,7 @@ final class HandlerSubscription<K, V> implements Subscription {
             work.stop();
             consumer.wakeup();
         });
-        DaemonThreads.start(name, this::read);
+        DaemonThreads.start(work.name(), this::read);
         return this;
     }
 
@@ -98,22 +81,20 @@ final class HandlerSubscription<K, V> implements Subscription {
         Set<TopicPartition> assigned = consumer.assignment();
         full.retainAll(assigned);
         for (TopicPartition partition : assigned) {
-            int inFlight = work.inFlight(partition);
-            if (inFlight >= maxInFlight && full.add(partition)) {
+            boolean pause = work.mustPause(partition, full.contains(partition));
+            if (pause && full.add(partition)) {
                 consumer.pause(Set.of(partition));
-            } else if (inFlight <= resumeAt && full.remove(partition)) {
+            } else if (!pause && full.remove(partition)) {
                 consumer.resume(Set.of(partition));
             }
         }
     }
 
     private void finish() {
-        work.stop();
-        work.awaitIdle();
+        work.shutdown();
         try {
             consumer.close();
         } finally {
-            workers.shutdown();
             try {
                 resource.close();
             } catch (Exception e) {
@@ -132,24 +113,9 @@ final class HandlerSubscription<K, V> implements Subscription {
         return stopped.copy();
     }
 
-    /** Permits {@code count} more records to be processed. */
-    void permit(long count) {
-        work.permit(count);
-    }
-
-    /** Stops because the application's code failed. */
-    void fail(RuntimeException why) {
-        cause.completeExceptionally(why);
-    }
-
-    /** Like {@link #close}, but does not wait. */
-    void cancel() {
-        cause.complete(null);
-    }
-
     @Override
     public void close() {
-        cancel();
+        cause.complete(null);
         stopped.handle((nothing, thrown) -> true).join();
     }
 }

@@ -4,55 +4,46 @@ import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.HandlerOptions;
 import io.raftlog.client.error.HandlerFailedException;
 import io.raftlog.client.error.RaftlogException;
-import io.raftlog.client.routing.ClusterRouter;
+import io.raftlog.client.routing.ClientTimer;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.Flow;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Function;
 
 /** Creates a group member for each subscriber and passes on as many records as were requested. */
 final class RecordPublisher<K, V> implements Flow.Publisher<ConsumerRecord<K, V>> {
     private static final HandlerOptions IN_ORDER = HandlerOptions.defaults().withRetryDelays();
 
-    private final HandlerSetup.MemberFactory<K, V> members;
-    private final ClusterRouter router;
-    private final Set<AutoCloseable> open;
     private final String groupId;
+    private final ClientTimer timer;
+    private final Function<HandlerProcessing<K, V>, HandlerSubscription<K, V>> join;
 
+    /** @param join joins the group, and returns a subscription that has not begun */
     RecordPublisher(
-            HandlerSetup.MemberFactory<K, V> members, ClusterRouter router, Set<AutoCloseable> open, String groupId) {
-        this.members = members;
-        this.router = router;
-        this.open = open;
+            String groupId, ClientTimer timer, Function<HandlerProcessing<K, V>, HandlerSubscription<K, V>> join) {
         this.groupId = groupId;
+        this.timer = timer;
+        this.join = join;
     }
 
     @Override
     public void subscribe(Flow.Subscriber<? super ConsumerRecord<K, V>> subscriber) {
         Objects.requireNonNull(subscriber, "subscriber");
-        Demand demand = new Demand();
+        HandlerProcessing.Results<K, V> stopOnFailure = (record, attempts, why) -> {
+            throw new HandlerFailedException(record.topicPartition(), record.offset(), attempts, why);
+        };
+        var work = new HandlerProcessing<K, V>(
+                groupId, subscriber::onNext, stopOnFailure, IN_ORDER, record -> "all", 0, timer);
+        Demand demand = new Demand(work);
         HandlerSubscription<K, V> subscription;
         try {
-            subscription = new HandlerSetup<K, V>(subscriber::onNext, record -> "all", IN_ORDER, 0)
-                    .prepare(
-                            (record, attempts, why) -> {
-                                throw new HandlerFailedException(
-                                        record.topicPartition(), record.offset(), attempts, why);
-                            },
-                            () -> {},
-                            members,
-                            router.timer(),
-                            open,
-                            groupId);
+            subscription = join.apply(work);
         } catch (RaftlogException e) {
             subscriber.onSubscribe(demand);
             subscriber.onError(e);
             return;
         }
-        demand.subscription = subscription;
         subscriber.onSubscribe(demand);
-        subscription.begin();
-        subscription.whenStopped().whenComplete((nothing, thrown) -> {
+        subscription.begin().whenStopped().whenComplete((nothing, thrown) -> {
             if (demand.cancelled) {
                 return;
             }
@@ -64,30 +55,28 @@ final class RecordPublisher<K, V> implements Flow.Publisher<ConsumerRecord<K, V>
         });
     }
 
-    private final class Demand implements Flow.Subscription {
+    private static final class Demand implements Flow.Subscription {
+        private final HandlerProcessing<?, ?> work;
         private volatile boolean cancelled;
-        private volatile @Nullable HandlerSubscription<K, V> subscription;
+
+        Demand(HandlerProcessing<?, ?> work) {
+            this.work = work;
+        }
 
         @Override
         public void request(long count) {
-            HandlerSubscription<K, V> target = subscription;
-            if (target == null) {
-                return;
-            }
             if (count < 1) {
-                target.fail(new IllegalArgumentException("request(" + count + ") is not positive"));
+                work.stopRequested()
+                        .completeExceptionally(new IllegalArgumentException("request(" + count + ") is not positive"));
             } else {
-                target.permit(count);
+                work.permit(count);
             }
         }
 
         @Override
         public void cancel() {
             cancelled = true;
-            HandlerSubscription<K, V> target = subscription;
-            if (target != null) {
-                target.cancel();
-            }
+            work.stopRequested().complete(null);
         }
     }
 }

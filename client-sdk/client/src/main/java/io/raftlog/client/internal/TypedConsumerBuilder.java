@@ -22,8 +22,10 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
+import java.util.function.Function;
 
 /** Validates each setting when it is set, and their combination when the consumer is built. */
 final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
@@ -180,15 +182,9 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
         requireGroupWithTopics();
         DeadLetters<K, V> deadLetters = new DeadLetters<>(router, groupId, handling.deadLetterTopic());
         try {
-            return new HandlerSetup<>(handler, HandlerProcessing::keyOf, handling, Long.MAX_VALUE)
-                    .prepare(
-                            deadLetters,
-                            deadLetters,
-                            (work, owned) -> subscribed(work, owned, groupOptions()),
-                            router.timer(),
-                            open,
-                            groupId)
-                    .begin();
+            var work = new HandlerProcessing<K, V>(
+                    groupId, handler, deadLetters, handling, HandlerProcessing::keyOf, Long.MAX_VALUE, router.timer());
+            return subscription(work, groupOptions(), deadLetters).begin();
         } catch (RuntimeException e) {
             deadLetters.close();
             throw e;
@@ -206,22 +202,18 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
                     new RecordEncoder<>(keys, values, RecordEncoder.BY_KEY, sender::stickyPartition),
                     groupId,
                     options.handling().deadLetterTopic());
-            return new HandlerSetup<>(output, HandlerProcessing::keyOf, options.handling(), Long.MAX_VALUE)
-                    .prepare(
-                            output,
-                            sender,
-                            (work, owned) -> subscribed(
-                                    work,
-                                    owned,
-                                    new GroupOptions(
-                                            start,
-                                            options.commitInterval(),
-                                            listener,
-                                            commits -> new TransactionalCommits(
-                                                    commits, output, sender, router.metadata(), work::stop, executor))),
-                            router.timer(),
-                            open,
-                            groupId)
+            var work = new HandlerProcessing<K, V>(
+                    groupId,
+                    output,
+                    output,
+                    options.handling(),
+                    HandlerProcessing::keyOf,
+                    Long.MAX_VALUE,
+                    router.timer());
+            Function<GroupCommits, OffsetCommits> transactional = commits -> new TransactionalCommits(
+                    commits, output, sender, router.metadata(), work.stopRequested()::completeExceptionally, executor);
+            return subscription(
+                            work, new GroupOptions(start, options.commitInterval(), listener, transactional), sender)
                     .begin();
         } catch (RuntimeException e) {
             sender.close();
@@ -233,7 +225,14 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
     public Flow.Publisher<ConsumerRecord<K, V>> publisher() {
         requireGroupWithTopics();
         GroupOptions options = groupOptions();
-        return new RecordPublisher<>((work, owned) -> subscribed(work, owned, options), router, open, groupId);
+        return new RecordPublisher<>(groupId, router.timer(), work -> subscription(work, options, () -> {}));
+    }
+
+    private HandlerSubscription<K, V> subscription(
+            HandlerProcessing<K, V> work, GroupOptions options, AutoCloseable resource) {
+        // The subscription closes the consumer, so the client must not.
+        return new HandlerSubscription<>(
+                subscribed(work, ConcurrentHashMap.newKeySet(), options), work, resource, open);
     }
 
     private void requireGroupWithTopics() {

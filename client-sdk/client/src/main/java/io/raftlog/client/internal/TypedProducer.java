@@ -79,18 +79,14 @@ final class TypedProducer<K, V> implements Producer<K, V> {
     private CompletableFuture<RecordMetadata> sendOrFail(
             ProducerRecord<K, V> record, CachedTopic topic, long maxWaitNanos) {
         try {
-            return send(record, topic, maxWaitNanos);
+            EncodedRecord encoded = encoder.encode(record, topic);
+            PendingRecord pending =
+                    new PendingRecord(new TopicPartition(topic.name(), encoded.partition()), encoded.timestampMs());
+            sender.append(encoded, pending, maxWaitNanos).ifPresent(pending::failed);
+            return pending;
         } catch (CallFailedException e) {
             return CompletableFuture.failedFuture(Failures.exception(e.failure(), e));
         }
-    }
-
-    private CompletableFuture<RecordMetadata> send(ProducerRecord<K, V> record, CachedTopic topic, long maxWaitNanos) {
-        EncodedRecord encoded = encoder.encode(record, topic);
-        PendingRecord pending =
-                new PendingRecord(new TopicPartition(topic.name(), encoded.partition()), encoded.timestampMs());
-        sender.append(encoded, pending, maxWaitNanos).ifPresent(pending::failed);
-        return pending;
     }
 
     private CachedTopic topic(String name, long deadlineNanos) {

@@ -109,11 +109,6 @@ public final class RecordSender implements AutoCloseable {
         return loop.inLoop();
     }
 
-    /** The bytes that are buffered or in flight. */
-    public long bufferedBytes() {
-        return memory.used();
-    }
-
     /**
      * Buffers a record. Waits at most {@code maxWaitNanos} for room in the buffer, but never when called from a
      * callback. If a failure is returned, the record was not buffered, and {@code delivery} is not called.
