@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -127,8 +128,10 @@ final class EventReader {
             return Details.NONE;
         }
         expect(JsonToken.START_OBJECT, "x, an object");
-        Map<String, @Nullable Object> fields = PlainJson.readObject(in);
-        fields.replaceAll((name, field) -> field instanceof String text ? names.intern(text) : field);
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        ((Map<?, ?>) PlainJson.read(in))
+                .forEach((name, field) ->
+                        fields.put((String) name, field instanceof String text ? names.intern(text) : field));
         return fields.isEmpty() ? Details.NONE : new Details(fields);
     }
 
@@ -146,20 +149,15 @@ final class EventReader {
             return EventPayload.NOTHING;
         }
         if (type == EventType.NEMESIS) {
-            return other();
+            return new EventPayload.Other(PlainJson.read(in));
         }
         return switch (function) {
             case "send", "poll", "txn", "final", "dump" -> new EventPayload.Steps(steps());
             case "commit", "committed", "begin", "end", "trim" -> new EventPayload.Offsets(offsets());
             case "assign", "subscribe", "seek", "joined", "revoked" -> new EventPayload.Keys(keys());
             case "create", "delete", "describe" -> new EventPayload.Topics(topics());
-            default -> other();
+            default -> new EventPayload.Other(PlainJson.read(in));
         };
-    }
-
-    private EventPayload other() throws IOException {
-        Object json = PlainJson.read(in);
-        return json == null ? EventPayload.NOTHING : new EventPayload.Other(json);
     }
 
     private List<MicroOp> steps() throws IOException {
@@ -322,19 +320,15 @@ final class EventReader {
             case VALUE_STRING -> Value.of(in.getText());
             case VALUE_NUMBER_INT ->
                 in.getNumberType() == JsonParser.NumberType.BIG_INTEGER
-                        ? Value.of(PlainJson.decimal(in))
+                        ? Value.of(in.getDecimalValue())
                         : Value.of(in.getLongValue());
-            case VALUE_NUMBER_FLOAT -> Value.of(PlainJson.decimal(in));
+            case VALUE_NUMBER_FLOAT -> Value.of((BigDecimal) PlainJson.read(in));
             default -> throw bad("expected a value, a string or a number, not " + in.currentToken());
         };
     }
 
     private long offset() throws IOException {
-        expect(JsonToken.VALUE_NUMBER_INT, "an offset, an integer");
-        if (in.getNumberType() == JsonParser.NumberType.BIG_INTEGER) {
-            throw bad("the offset is beyond 64 bits");
-        }
-        return in.getLongValue();
+        return integer("an offset");
     }
 
     private String key(String text) {
