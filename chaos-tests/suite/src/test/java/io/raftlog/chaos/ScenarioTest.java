@@ -80,7 +80,8 @@ class ScenarioTest {
         VerifyResult result = assertValid(fault(FaultKind.PAUSE, 4).overlappedBy(cut));
 
         VerifyResult.FaultResult pause = result.timeline().get(0);
-        assertThat(result.timeline().get(1).at()).isBetween(pause.at(), pause.at() + pause.lasted());
+        assertThat(result.timeline().get(1).startSeconds())
+                .isBetween(pause.startSeconds(), pause.startSeconds() + pause.durationSeconds());
     }
 
     @LongRunning("about a minute")
@@ -178,7 +179,7 @@ class ScenarioTest {
             assertThat(result.verdict())
                     .as(() -> "see " + report + "\n" + verdict(report))
                     .isEqualTo("valid");
-            assertThat(result.timeline()).allMatch(VerifyResult.FaultResult::bit);
+            assertThat(result.timeline()).allMatch(VerifyResult.FaultResult::effective);
             assertThat(result.timeline())
                     .extracting(VerifyResult.FaultResult::kind)
                     .containsExactlyElementsOf(labels(faults));

@@ -15,6 +15,7 @@ import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.cluster.LocalCluster.NodeState;
 import io.raftlog.tools.cluster.LocalClusterException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -60,7 +61,7 @@ class DiskFaultsTest {
 
                 disk.fillTo(0);
                 // The ballast file would allow one more start. Without it, the node must refuse to start.
-                disk.deleteBallast();
+                Files.deleteIfExists(disk.mountPoint().resolve("ballast"));
                 disk.fillTo(0);
                 assertThatThrownBy(cluster.nodes::start)
                         .isInstanceOf(LocalClusterException.class)

@@ -20,6 +20,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -55,23 +56,20 @@ public final class Demo {
     }
 
     /** A demo with the lines of a file. Reads the file once to count them. */
-    public static Demo ofFile(Path file, String keyField, Consumer<String> progress) throws IOException {
+    public static Demo ofFile(Path file, String keyField, Consumer<String> progress)
+            throws IOException, InterruptedException {
         FileRecords source = new FileRecords(file, new JsonField(keyField));
-        long lines = 0;
-        try (RecordSource.Reader reader = source.open()) {
-            while (reader.next() != null) {
-                lines++;
-            }
-        }
-        if (lines == 0) {
+        AtomicLong lines = new AtomicLong();
+        source.forEach(record -> lines.incrementAndGet());
+        if (lines.get() == 0) {
             throw new IOException(file + " is empty");
         }
-        return new Demo(source, lines / 2, "demo", progress);
+        return new Demo(source, lines.get() / 2, "demo", progress);
     }
 
     /** Prints what the demo is about to do. */
     public void announce() {
-        print("%s · %d partitions · %d replicas", source.description(), PARTITIONS, REPLICAS);
+        progress.accept(source.description() + " · " + PARTITIONS + " partitions · " + REPLICAS + " replicas");
     }
 
     /**
@@ -238,10 +236,6 @@ public final class Demo {
 
     private void step(String what, String format, Object... arguments) {
         progress.accept(String.format(Locale.ROOT, "  %-9s ", what) + String.format(Locale.ROOT, format, arguments));
-    }
-
-    private void print(String format, Object... arguments) {
-        progress.accept(String.format(Locale.ROOT, format, arguments));
     }
 
     private static Duration since(long nanos) {

@@ -5,8 +5,8 @@ import java.util.List;
 /**
  * The result of the demo.
  *
- * @param notAcknowledged records that failed; they may have been written
- * @param answeredAsDuplicates records that the first attempt wrote, but only a retry got acknowledged
+ * @param failed records that failed; they may have been written
+ * @param deduplicated records that the first attempt wrote, but only a retry got acknowledged
  * @param pauseMs the longest time without any acknowledgement after the kill
  * @param worstPartitionPauseMs the longest time that a single partition had no acknowledgement after the kill
  * @param pauseBeforeKillMs like {@code pauseMs}, but before the kill, for comparison
@@ -18,10 +18,10 @@ public record DemoResult(
         int replicas,
         int nodes,
         int killedNode,
-        List<Integer> killedLeaderOf,
+        List<Integer> failedOverPartitions,
         long acknowledged,
-        long notAcknowledged,
-        long answeredAsDuplicates,
+        long failed,
+        long deduplicated,
         long read,
         double writeSeconds,
         double readSeconds,

@@ -41,15 +41,14 @@ final class DemoWriter {
     /** Returns once every record is acknowledged or failed. */
     void run(RaftlogClient client) throws IOException, InterruptedException {
         try (Producer<byte[], byte[]> producer =
-                        client.producer(Serdes.bytes(), Serdes.bytes()).build();
-                RecordSource.Reader records = source.open()) {
-            for (DemoRecord next = records.next(); next != null; next = records.next()) {
+                client.producer(Serdes.bytes(), Serdes.bytes()).build()) {
+            source.forEach(next -> {
                 if (failed.get() > MAX_FAILURES) {
                     throw new IOException("more than " + MAX_FAILURES + " records failed", firstFailure);
                 }
                 inFlight.acquire();
                 send(producer, next);
-            }
+            });
             producer.flush();
         }
     }

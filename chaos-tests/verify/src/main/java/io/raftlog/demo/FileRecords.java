@@ -4,7 +4,6 @@ import io.raftlog.tools.input.JsonField;
 import io.raftlog.tools.input.Lines;
 import java.io.IOException;
 import java.nio.file.Path;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The lines of a file with JSON objects, keyed by one of their fields. Gzip is decompressed.
@@ -13,23 +12,12 @@ import org.jspecify.annotations.Nullable;
  */
 record FileRecords(Path file, JsonField keyField) implements RecordSource {
     @Override
-    public Reader open() throws IOException {
-        Lines lines = Lines.of(file);
-        return new Reader() {
-            @Override
-            public @Nullable DemoRecord next() throws IOException {
-                byte[] line = lines.next();
-                if (line == null) {
-                    return null;
-                }
-                return new DemoRecord(lines.number() - 1, key(line, lines.number()), line);
+    public void forEach(Sink sink) throws IOException, InterruptedException {
+        try (Lines lines = Lines.of(file)) {
+            for (byte[] line = lines.next(); line != null; line = lines.next()) {
+                sink.accept(new DemoRecord(lines.number() - 1, key(line, lines.number()), line));
             }
-
-            @Override
-            public void close() throws IOException {
-                lines.close();
-            }
-        };
+        }
     }
 
     private byte[] key(byte[] line, long number) throws IOException {

@@ -1,9 +1,10 @@
 package io.raftlog.demo;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import io.raftlog.tools.Units;
-import java.nio.charset.StandardCharsets;
+import java.io.IOException;
 import java.util.SplittableRandom;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Generated records: random keys, and values with a unique id and a counter per key.
@@ -12,29 +13,15 @@ import org.jspecify.annotations.Nullable;
  */
 record GeneratedRecords(long count, int keys, long seed) implements RecordSource {
     @Override
-    public Reader open() {
+    public void forEach(Sink sink) throws IOException, InterruptedException {
         SplittableRandom random = new SplittableRandom(seed);
         long[] counters = new long[keys];
-        return new Reader() {
-            private long id;
-
-            @Override
-            public @Nullable DemoRecord next() {
-                if (id == count) {
-                    return null;
-                }
-                int key = random.nextInt(keys);
-                String value = "{\"id\":\"" + seed + "-" + id + "\",\"key\":\"key-" + key + "\",\"n\":"
-                        + counters[key]++ + "}";
-                return new DemoRecord(
-                        id++,
-                        ("key-" + key).getBytes(StandardCharsets.US_ASCII),
-                        value.getBytes(StandardCharsets.US_ASCII));
-            }
-
-            @Override
-            public void close() {}
-        };
+        for (long id = 0; id < count; id++) {
+            int key = random.nextInt(keys);
+            String value =
+                    "{\"id\":\"" + seed + "-" + id + "\",\"key\":\"key-" + key + "\",\"n\":" + counters[key]++ + "}";
+            sink.accept(new DemoRecord(id, ("key-" + key).getBytes(US_ASCII), value.getBytes(US_ASCII)));
+        }
     }
 
     @Override

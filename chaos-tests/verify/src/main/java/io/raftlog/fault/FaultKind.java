@@ -56,12 +56,13 @@ public enum FaultKind {
     MOVE("move", Requirement.SPARE_NODE);
 
     /** What a fault needs of the machine or the cluster. */
-    private enum Requirement {
+    public enum Requirement {
         NOTHING,
         TRACING,
         DISKS,
         CABLES,
         CLOCKS,
+        /** A node without a replica of some partition. */
         SPARE_NODE
     }
 
@@ -104,23 +105,7 @@ public enum FaultKind {
         };
     }
 
-    /** Whether the nodes need disks of their own. */
-    public boolean needsDisks() {
-        return requirement == Requirement.DISKS;
-    }
-
-    /** Whether the nodes need clocks of their own. */
-    public boolean needsClocks() {
-        return requirement == Requirement.CLOCKS;
-    }
-
-    /** Whether there must be a node without a replica of some partition. */
-    public boolean needsSpareNode() {
-        return requirement == Requirement.SPARE_NODE;
-    }
-
-    /** Whether the nodes need networks of their own. */
-    public boolean needsCables() {
-        return requirement == Requirement.CABLES;
+    public Requirement requirement() {
+        return requirement;
     }
 }

@@ -1,16 +1,25 @@
 package io.raftlog.fault;
 
+import io.raftlog.tools.proxy.Direction;
 import io.raftlog.tools.proxy.LinkCondition;
 import io.raftlog.tools.proxy.Passage;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 
 /**
- * Cuts all links between a node and the others, both ways. Clients still reach all nodes.
+ * Cuts the links between a node and the others. Clients still reach all nodes.
  *
  * @param passage what happens to the bytes that are sent while the links are cut
  */
-public record NetworkPartition(int node, Passage passage) implements NodeFault {
+public record NetworkPartition(int node, Blocked blocked, Passage passage) implements NodeFault {
+    /** The directions that are cut, as the node sees them. */
+    public enum Blocked {
+        BOTH,
+        OUTBOUND,
+        INBOUND
+    }
+
     public NetworkPartition {
         if (passage == Passage.OPEN) {
             throw new IllegalArgumentException("a network partition cannot have an open link");
@@ -19,21 +28,33 @@ public record NetworkPartition(int node, Passage passage) implements NodeFault {
 
     @Override
     public FaultKind kind() {
-        return FaultKind.CUT;
+        return blocked == Blocked.BOTH ? FaultKind.CUT : FaultKind.ONE_WAY;
     }
 
     @Override
     public void inject(Testbed testbed) {
-        testbed.network().set(testbed.linksOf(node), new LinkCondition(passage, Duration.ZERO, Duration.ZERO));
+        testbed.network().set(directions(testbed), new LinkCondition(passage, Duration.ZERO, Duration.ZERO));
     }
 
     @Override
     public void heal(Testbed testbed) {
-        testbed.network().heal(testbed.linksOf(node));
+        testbed.network().heal(directions(testbed));
+    }
+
+    private List<Direction> directions(Testbed testbed) {
+        return testbed.linksOf(node).stream()
+                .filter(link ->
+                        blocked == Blocked.BOTH || node == (blocked == Blocked.OUTBOUND ? link.from() : link.to()))
+                .toList();
     }
 
     @Override
     public String description() {
-        return "node " + node + " cut off both ways, bytes " + passage.name().toLowerCase(Locale.ROOT);
+        String effect = switch (blocked) {
+            case BOTH -> "cut off both ways";
+            case OUTBOUND -> "cannot send";
+            case INBOUND -> "cannot receive";
+        };
+        return "node " + node + " " + effect + ", bytes " + passage.name().toLowerCase(Locale.ROOT);
     }
 }

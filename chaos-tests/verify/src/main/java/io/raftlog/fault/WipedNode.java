@@ -1,11 +1,10 @@
 package io.raftlog.fault;
 
+import io.raftlog.common.FileTree;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.List;
 import java.util.stream.Stream;
 
 /** Kills a node and deletes everything that it has stored, as when its disk is replaced; healing starts the node. */
@@ -19,13 +18,10 @@ public record WipedNode(int node) implements NodeFault {
     public void inject(Testbed testbed) {
         testbed.kill(node);
         Path data = testbed.node(node).data();
-        try (Stream<Path> kept = Files.walk(data)) {
-            // Keep the directory itself, because a disk may be mounted there.
-            List<Path> deepestFirst = kept.filter(each -> !each.equals(data))
-                    .sorted(Comparator.reverseOrder())
-                    .toList();
-            for (Path each : deepestFirst) {
-                Files.delete(each);
+        // Keep the directory itself, because a disk may be mounted there.
+        try (Stream<Path> entries = Files.list(data)) {
+            for (Path entry : entries.toList()) {
+                FileTree.delete(entry);
             }
         } catch (IOException e) {
             throw new UncheckedIOException("cannot wipe " + data, e);

@@ -1,15 +1,29 @@
 package io.raftlog.verify;
 
+import java.time.Duration;
 import java.util.List;
 
 /** Checks whether a cluster has recovered. Confined to one thread. */
 public interface ClusterHealth extends AutoCloseable {
+    Duration POLL_INTERVAL = Duration.ofMillis(100);
+
     /**
      * What has not recovered yet; empty if everything has.
      *
-     * @param quiet whether all writes have stopped; if so, followers must have caught up completely, not just nearly
+     * @param idle whether all writes have stopped; if so, followers must have caught up completely, not just nearly
      */
-    List<String> notRecovered(boolean quiet) throws InterruptedException;
+    List<String> problems(boolean idle) throws InterruptedException;
+
+    /** Waits until the cluster has recovered. Returns the problems that remain after the timeout. */
+    default List<String> awaitRecovery(boolean idle, Duration timeout) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        List<String> problems = problems(idle);
+        while (!problems.isEmpty() && deadline - System.nanoTime() > 0) {
+            Thread.sleep(POLL_INTERVAL.toMillis());
+            problems = problems(idle);
+        }
+        return problems;
+    }
 
     @Override
     void close();

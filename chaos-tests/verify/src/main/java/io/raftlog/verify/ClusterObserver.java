@@ -57,7 +57,7 @@ final class ClusterObserver implements ClusterHealth {
     }
 
     @Override
-    public List<String> notRecovered(boolean quiet) throws InterruptedException {
+    public List<String> problems(boolean idle) throws InterruptedException {
         Optional<ClusterDescription> cluster = await(client.admin().describeCluster());
         if (cluster.isEmpty()) {
             return List.of("the nodes do not report their status");
@@ -90,8 +90,8 @@ final class ClusterObserver implements ClusterHealth {
         await(client.admin().listTopics()).orElse(List.of()).stream()
                 .filter(found -> workload.topics().stream().anyMatch(plan -> plan.isOwnName(found.name())))
                 .forEach(found -> found.partitions()
-                        .forEach(partition -> problemsOf(found.name(), partition, replicas, quiet, problems)));
-        if (quiet && workload.copiers() > 0) {
+                        .forEach(partition -> problemsOf(found.name(), partition, replicas, idle, problems)));
+        if (idle && workload.copiers() > 0) {
             problems.addAll(unfinishedTransactions());
         }
         return problems;
@@ -131,7 +131,7 @@ final class ClusterObserver implements ClusterHealth {
     }
 
     private void problemsOf(
-            String topic, Topic.Partition partition, List<ReplicaStatus> all, boolean quiet, List<String> problems) {
+            String topic, Topic.Partition partition, List<ReplicaStatus> all, boolean idle, List<String> problems) {
         String name = topic + "/" + partition.partition();
         List<ReplicaStatus> replicas = all.stream()
                 .filter(replica -> replica.topicPartition()
@@ -148,9 +148,9 @@ final class ClusterObserver implements ClusterHealth {
         } else if (leader.get().followers().size() < partition.replicas().size() - 1) {
             problems.add(name + " has a replica that is being rebuilt");
         } else if (leader.get().followers().stream()
-                .anyMatch(each -> each.entriesBehind() > (quiet ? 0 : MAX_ENTRIES_BEHIND))) {
+                .anyMatch(each -> each.entriesBehind() > (idle ? 0 : MAX_ENTRIES_BEHIND))) {
             problems.add(name + " has replicas that are behind");
-        } else if (quiet
+        } else if (idle
                 && replicas.stream()
                         .anyMatch(each -> each.logEndOffset() != leader.get().highWatermark()
                                 || each.highWatermark() != leader.get().highWatermark())) {

@@ -13,8 +13,7 @@ import io.raftlog.fault.HalfClosedConnections;
 import io.raftlog.fault.Kill;
 import io.raftlog.fault.MovingReplica;
 import io.raftlog.fault.NetworkPartition;
-import io.raftlog.fault.OneWayNetworkPartition;
-import io.raftlog.fault.OneWayNetworkPartition.BlockedDirection;
+import io.raftlog.fault.NetworkPartition.Blocked;
 import io.raftlog.fault.Pause;
 import io.raftlog.fault.PowerCut;
 import io.raftlog.fault.PulledCable;
@@ -51,12 +50,9 @@ final class FaultFactory {
             case PAUSE -> new Pause(node);
             case RESTART -> new Restart(node);
             case ROLLING -> new RollingRestart(beginningWith(node, nodes));
-            case CUT -> new NetworkPartition(node, passage(random));
+            case CUT -> new NetworkPartition(node, Blocked.BOTH, passage(random));
             case ONE_WAY ->
-                new OneWayNetworkPartition(
-                        node,
-                        random.nextBoolean() ? BlockedDirection.OUTBOUND : BlockedDirection.INBOUND,
-                        passage(random));
+                new NetworkPartition(node, random.nextBoolean() ? Blocked.OUTBOUND : Blocked.INBOUND, passage(random));
             case SLOW -> new SlowLink(node, millis(random, MAX_DELAY_MS), millis(random, MAX_DELAY_MS));
             case FLAP ->
                 new FlappingLink(node, passage(random), millis(random, MAX_FLAP_MS), millis(random, MAX_FLAP_MS));
@@ -83,7 +79,7 @@ final class FaultFactory {
     }
 
     private static Passage passage(Random random) {
-        return random.nextBoolean() ? Passage.HELD : Passage.SWALLOWED;
+        return random.nextBoolean() ? Passage.HELD : Passage.DROPPED;
     }
 
     /** A random clock jump: forward or backward, and about equally likely to be seconds, hours or months. */

@@ -6,7 +6,6 @@ import io.raftlog.history.Details;
 import io.raftlog.history.EventPayload;
 import io.raftlog.model.TopicPartition;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -73,34 +72,21 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
             Map<TopicPartition, Long> next = Map.of(partition, uncommitted.remove(partition));
             EventPayload request = Journal.offsets(next);
             Details details = committing(group, reader.epoch());
-            journal.recorder().invoke(memberProcess, "commit", request, details);
-            try {
+            if (!journal.call(memberProcess, "commit", request, details, () -> {
                 reader.commit(next);
-                journal.recorder().ok(memberProcess, "commit", request, details);
-                journal.counters().succeeded(0);
-            } catch (RaftlogException e) {
-                if (journal.failed(memberProcess, "commit", request, details, e)) {
-                    return false;
-                }
+                return request;
+            })) {
+                return false;
             }
         }
         return true;
     }
 
     boolean fetchCommitted() {
-        if (owned.isEmpty()) {
-            return true;
-        }
         EventPayload request = Journal.unknownOffsets(owned);
-        journal.recorder().invoke(memberProcess, "committed", request, group());
-        try {
-            Map<TopicPartition, Long> committed = reader.committed(owned);
-            journal.recorder().ok(memberProcess, "committed", Journal.offsets(committed), group());
-            journal.counters().succeeded(0);
-            return true;
-        } catch (RaftlogException e) {
-            return !journal.failed(memberProcess, "committed", request, group(), e);
-        }
+        return owned.isEmpty()
+                || journal.call(
+                        memberProcess, "committed", request, group(), () -> Journal.offsets(reader.committed(owned)));
     }
 
     @Override
@@ -133,9 +119,8 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
     }
 
     private void record(String function, Collection<TopicPartition> partitions) {
-        List<String> keys =
-                new ArrayList<>(partitions.stream().map(TopicScan::key).sorted().toList());
-        EventPayload payload = EventPayload.keys(keys);
+        EventPayload payload = EventPayload.keys(
+                partitions.stream().map(TopicScan::key).sorted().toList());
         Details details = inGeneration(group, reader.epoch());
         journal.recorder().invoke(memberProcess, function, payload, details);
         journal.recorder().ok(memberProcess, function, payload, details);

@@ -20,7 +20,7 @@ final class Injection {
     private final HistoryRecorder recorder;
     private final long beganNanos;
     private final int connections;
-    private final long harmedBefore;
+    private final long affectedBytesBefore;
     private String problem = "";
     private boolean effective;
     private long healedNanos;
@@ -32,7 +32,7 @@ final class Injection {
         record("begin");
         this.beganNanos = System.nanoTime();
         this.connections = connections();
-        this.harmedBefore = testbed.network().harmedBytes();
+        this.affectedBytesBefore = testbed.network().affectedBytes();
     }
 
     /** Injects a fault. A fault that does not {@link Fault#lasts last} is already healed when this method returns. */
@@ -85,7 +85,7 @@ final class Injection {
      */
     private boolean hadEffect() {
         return switch (fault.kind()) {
-            case CUT, ONE_WAY, SLOW, FLAP -> testbed.network().harmedBytes() > harmedBefore;
+            case CUT, ONE_WAY, SLOW, FLAP -> testbed.network().affectedBytes() > affectedBytesBefore;
             case RESET, HALF_CLOSE -> connections > 0;
             case FSYNC ->
                 fault.nodes().stream()

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 /**
  * Records the operations of all clients. A failed operation is recorded as "did not happen" only if the client library
@@ -52,6 +53,21 @@ public final class Journal {
     /** A process number that was never used before. */
     public long newProcess() {
         return processes.incrementAndGet();
+    }
+
+    /**
+     * Records an operation whose completion has the same details as its invocation. Returns false if the outcome is
+     * unknown: then the client must continue with a new process.
+     */
+    boolean call(long process, String function, EventPayload request, Details details, Supplier<EventPayload> call) {
+        recorder.invoke(process, function, request, details);
+        try {
+            recorder.ok(process, function, call.get(), details);
+            counters.succeeded(0);
+            return true;
+        } catch (RaftlogException e) {
+            return !failed(process, function, request, details, e);
+        }
     }
 
     /**

@@ -130,12 +130,7 @@ final class Nemesis {
 
     /** Returns what has not recovered after the timeout; empty if everything has. */
     private String awaitRecovery() throws InterruptedException {
-        long until = System.nanoTime() + RECOVERY_TIMEOUT.toNanos();
-        List<String> problems = observer.notRecovered(false);
-        while (!problems.isEmpty() && remainingNanos(until) > 0) {
-            sleep(POLL_INTERVAL);
-            problems = observer.notRecovered(false);
-        }
+        List<String> problems = observer.awaitRecovery(false, RECOVERY_TIMEOUT);
         return problems.isEmpty()
                 ? ""
                 : "not recovered " + RECOVERY_TIMEOUT.toSeconds() + " s after it was healed: "

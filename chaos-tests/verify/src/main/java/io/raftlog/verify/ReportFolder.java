@@ -65,20 +65,8 @@ public final class ReportFolder {
         return root.resolve("history.jsonl");
     }
 
-    void writeConfig(String json) throws IOException {
-        Files.writeString(root.resolve("config.json"), json + "\n");
-    }
-
-    void writeVerdict(String json) throws IOException {
-        Files.writeString(root.resolve("verdict.json"), json + "\n");
-    }
-
-    void writeTimeline(String svg) throws IOException {
-        Files.writeString(root.resolve("timeline.svg"), svg);
-    }
-
-    void writeRepro(List<String> lines) throws IOException {
-        Files.write(root.resolve("repro.txt"), lines);
+    void write(String name, String text) throws IOException {
+        Files.writeString(root.resolve(name), text);
     }
 
     void copyLogs(List<NodeReport> nodes) throws IOException {

@@ -1,8 +1,8 @@
 package io.raftlog.verify;
 
+import io.raftlog.tools.Version;
 import io.raftlog.tools.cli.output.Json;
 import io.raftlog.tools.cluster.LocalCluster.NodeReport;
-import io.raftlog.verify.VerifyResult.Counts;
 import io.raftlog.verify.VerifyResult.FaultResult;
 import io.raftlog.verify.VerifyResult.Replicas;
 import java.io.IOException;
@@ -30,11 +30,13 @@ record RunSummary(
     /** Runs the checker and writes the report. */
     VerifyResult write(ReportFolder report, List<NodeReport> nodes) throws IOException {
         String config = CheckerResult.config(plan.workload().group());
-        report.writeConfig(config);
+        report.write("config.json", config + "\n");
         VerifyResult result = result(report, CheckerResult.of(report.history(), config));
-        report.writeVerdict(Json.indented(result));
-        report.writeTimeline(new Timeline(beganNanos, faults, counters.ackRate().seconds()).svg());
-        report.writeRepro(plan.repro().lines(plan.skipped()));
+        report.write("verdict.json", Json.indented(result) + "\n");
+        report.write(
+                "timeline.svg",
+                new Timeline(beganNanos, faults, counters.ackRate().seconds()).svg());
+        report.write("repro.txt", reproduction());
         report.copyLogs(nodes);
         return result;
     }
@@ -55,16 +57,9 @@ record RunSummary(
                 verdict(checked, vacuous),
                 plan.workload().seed(),
                 seconds(System.nanoTime()),
-                new Counts(
-                        counters.acknowledged(),
-                        counters.retriedSends(),
-                        counters.successes(),
-                        counters.refusals(),
-                        counters.unknowns(),
-                        counters.recordsRead()
-                                + finalReadCounts.values().stream()
-                                        .mapToLong(Long::longValue)
-                                        .sum()),
+                counters.counts(finalReadCounts.values().stream()
+                        .mapToLong(Long::longValue)
+                        .sum()),
                 workloads,
                 counters.ackRate().longestGap().toNanos() / 1e6,
                 byKind,
@@ -87,6 +82,33 @@ record RunSummary(
             return "invalid";
         }
         return vacuous.isEmpty() ? checked.verdict() : "vacuous";
+    }
+
+    /** The instructions to repeat the run, and the environment in which it ran. */
+    private String reproduction() {
+        var text = new StringBuilder("""
+                %s
+
+                The seed determines the records, the faults, their targets and their durations, relative
+                to the state of the cluster. It does not determine thread timing, so try a few times.
+
+                To check the recorded history again:
+
+                raftlog verify history history.jsonl --config config.json
+
+                version  %s
+                java     %s %s
+                system   %s %s, %s processors
+                """.formatted(
+                        plan.command(),
+                        Version.current(),
+                        System.getProperty("java.vm.name"),
+                        System.getProperty("java.vm.version"),
+                        System.getProperty("os.name"),
+                        System.getProperty("os.version"),
+                        Runtime.getRuntime().availableProcessors()));
+        plan.skipped().forEach((kind, reason) -> text.append("skipped  " + kind + ": " + reason + "\n"));
+        return text.toString();
     }
 
     private FaultResult faultResult(InjectedFault fault) {

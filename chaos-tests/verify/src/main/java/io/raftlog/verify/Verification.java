@@ -32,8 +32,6 @@ public final class Verification {
     /** The timeout for a complete recovery after a fault or a start. */
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(2);
 
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
-
     private final ClientLibrary clients;
 
     /** Empty if the cluster must not be broken or restarted. In that case only the clients' history is checked. */
@@ -217,17 +215,11 @@ public final class Verification {
     private static List<String> awaitHealthy(
             ClientLibrary clients, Optional<Testbed> testbed, WorkloadPlan workload, Duration timeout)
             throws InterruptedException {
-        long until = System.nanoTime() + timeout.toNanos();
         // raftlog's admin API reports more than Kafka's, so it is used for a local cluster with any client library.
         try (ClusterHealth health = testbed.isPresent()
                 ? new ClusterObserver(testbed.get().cluster().clientConfig(), workload)
                 : clients.health(workload)) {
-            List<String> unhealthy = health.notRecovered(true);
-            while (!unhealthy.isEmpty() && until - System.nanoTime() > 0) {
-                Thread.sleep(POLL_INTERVAL.toMillis());
-                unhealthy = health.notRecovered(true);
-            }
-            return unhealthy;
+            return health.awaitRecovery(true, timeout);
         }
     }
 

@@ -19,6 +19,7 @@ import java.util.TreeMap;
  * @param faults the faults to inject, in order; empty for a run without faults
  * @param skipped requested faults that are not possible, with the reason
  * @param report a new or empty directory
+ * @param command the command line that repeats the run, with the seed and all options that matter
  */
 public record VerifyPlan(
         WorkloadPlan workload,
@@ -27,7 +28,7 @@ public record VerifyPlan(
         Optional<Iterator<PlannedFault>> faults,
         Map<String, String> skipped,
         Path report,
-        ReproductionCommand repro) {
+        String command) {
     private static final int ACKS_BETWEEN_RESTARTS = 200;
     private static final Duration FAULT_START_TIMEOUT = Duration.ofMinutes(5);
 
@@ -42,7 +43,7 @@ public record VerifyPlan(
             Duration duration,
             Collection<FaultKind> kinds,
             Path report,
-            ReproductionCommand repro) {
+            String command) {
         Map<String, String> skipped = new TreeMap<>();
         List<FaultKind> possible = new ArrayList<>();
         for (FaultKind kind : kinds) {
@@ -56,18 +57,18 @@ public record VerifyPlan(
                 possible.isEmpty() ? Optional.empty() : Optional.of(new FaultSchedule(possible, workload.seed())),
                 skipped,
                 report,
-                repro);
+                command);
     }
 
     private static Optional<String> impossible(FaultKind kind, int replicas, int nodes) {
-        return kind.needsSpareNode() && nodes <= replicas
+        return kind.requirement() == FaultKind.Requirement.SPARE_NODE && nodes <= replicas
                 ? Optional.of(
                         "each of the " + nodes + " nodes has a replica of everything: use --nodes " + (replicas + 1))
                 : kind.unavailable();
     }
 
     /** A rolling upgrade, a rollback, and the upgrade again. */
-    public static VerifyPlan upgrade(WorkloadPlan workload, Duration duration, Path report, ReproductionCommand repro) {
+    public static VerifyPlan upgrade(WorkloadPlan workload, Duration duration, Path report, String command) {
         PlannedFault swap = new PlannedFault(
                 FaultKind.ROLLING,
                 FaultTarget.ANY,
@@ -82,7 +83,7 @@ public record VerifyPlan(
                 Optional.of(List.of(swap, swap, swap).iterator()),
                 Map.of(),
                 report,
-                repro);
+                command);
     }
 
     /** Exactly these faults in this order, however long they take. */
@@ -95,6 +96,6 @@ public record VerifyPlan(
                 Optional.of(faults.iterator()),
                 Map.of(),
                 report,
-                new ReproductionCommand("scenario " + workload.topic() + ", seed " + workload.seed() + ": " + faults));
+                "scenario " + workload.topic() + ", seed " + workload.seed() + ": " + faults);
     }
 }

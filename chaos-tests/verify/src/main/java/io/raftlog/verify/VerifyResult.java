@@ -31,29 +31,34 @@ public record VerifyResult(
         String report) {
     /**
      * @param acknowledged the sends that were acknowledged
-     * @param retried the sends that the first attempt wrote, but only a retry got acknowledged
+     * @param deduplicated the sends that the first attempt wrote, but only a retry got acknowledged
      * @param succeeded the operations of any kind that succeeded
      * @param refused operations that certainly did not happen
      * @param unknown operations with an unknown outcome
      * @param read the records that were read, counted once per read
      */
-    public record Counts(long acknowledged, long retried, long succeeded, long refused, long unknown, long read) {}
+    public record Counts(long acknowledged, long deduplicated, long succeeded, long refused, long unknown, long read) {}
 
     /**
      * One fault of the run.
      *
-     * @param bit whether the fault had an effect
-     * @param lasted the time until the fault was healed
-     * @param recovered the time from the healing until the cluster had recovered completely
+     * @param effective whether the fault had an effect
+     * @param durationSeconds the time until the fault was healed
+     * @param recoverySeconds the time from the healing until the cluster had recovered completely
      */
     public record FaultResult(
-            String kind, String fault, boolean bit, double at, double lasted, double recovered, String problem) {}
+            String kind,
+            String fault,
+            boolean effective,
+            double startSeconds,
+            double durationSeconds,
+            double recoverySeconds,
+            String problem) {}
 
     /**
      * @param compared partitions whose replicas were compared byte by byte
-     * @param differing the number of differences
      */
-    public record Replicas(int compared, long bytes, int differing) {}
+    public record Replicas(int compared, long bytes, int differences) {}
 
     public boolean passed() {
         return verdict.equals("valid");

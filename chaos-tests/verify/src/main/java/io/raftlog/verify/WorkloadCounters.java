@@ -14,7 +14,7 @@ final class WorkloadCounters {
     private final AtomicLongArray acknowledged;
     private final LongAdder refused = new LongAdder();
     private final LongAdder unknown = new LongAdder();
-    private final LongAdder retried = new LongAdder();
+    private final LongAdder deduplicated = new LongAdder();
     private final LongAdder read = new LongAdder();
     private final LongAdder operations = new LongAdder();
     private final Map<String, Activity> activities = new ConcurrentSkipListMap<>();
@@ -36,12 +36,12 @@ final class WorkloadCounters {
         return ackRate;
     }
 
-    void acknowledged(int partition, boolean byRetry) {
+    void acknowledged(int partition, boolean duplicate) {
         acknowledged.incrementAndGet(partition);
         ackRate.acknowledged(System.nanoTime());
         operations.increment();
-        if (byRetry) {
-            retried.increment();
+        if (duplicate) {
+            deduplicated.increment();
         }
     }
 
@@ -86,27 +86,14 @@ final class WorkloadCounters {
         return acknowledged() - acknowledgedInRampUp;
     }
 
-    /** The number of sends that the first attempt wrote, but only a retry got acknowledged. */
-    long retriedSends() {
-        return retried.sum();
-    }
-
-    /** Operations of any kind that certainly did not happen. */
-    long refusals() {
-        return refused.sum();
-    }
-
-    /** Operations of any kind with an unknown outcome. */
-    long unknowns() {
-        return unknown.sum();
-    }
-
-    long recordsRead() {
-        return read.sum();
-    }
-
-    /** Operations of any kind that succeeded. */
-    long successes() {
-        return operations.sum();
+    /** @param finalRead the number of records in the final read, which are not counted here */
+    VerifyResult.Counts counts(long finalRead) {
+        return new VerifyResult.Counts(
+                acknowledged(),
+                deduplicated.sum(),
+                operations.sum(),
+                refused.sum(),
+                unknown.sum(),
+                read.sum() + finalRead);
     }
 }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class RecordSourceTest {
     @Test
-    void generatedRecordsAreTheSameInEveryPassAndCountPerKey() throws IOException {
+    void generatedRecordsAreTheSameInEveryPassAndCountPerKey() throws Exception {
         RecordSource source = new GeneratedRecords(1000, 7, 42);
 
         List<DemoRecord> first = readAll(source);
@@ -37,7 +37,7 @@ class RecordSourceTest {
     }
 
     @Test
-    void aFilesLinesAreTheValues(@TempDir Path folder) throws IOException {
+    void aFilesLinesAreTheValues(@TempDir Path folder) throws Exception {
         Path file = Files.writeString(folder.resolve("in.jsonl"), "{\"k\":\"a\"}\n{\"k\":\"b\"}");
 
         List<DemoRecord> records = readAll(new FileRecords(file, new JsonField("k")));
@@ -49,7 +49,7 @@ class RecordSourceTest {
     }
 
     @Test
-    void aLineWithoutTheFieldIsNamed(@TempDir Path folder) throws IOException {
+    void aLineWithoutTheFieldIsNamed(@TempDir Path folder) throws Exception {
         Path file = Files.writeString(folder.resolve("in.jsonl"), "{\"k\":\"a\"}\n{\"other\":\"b\"}\n");
 
         assertThatThrownBy(() -> readAll(new FileRecords(file, new JsonField("k"))))
@@ -58,13 +58,9 @@ class RecordSourceTest {
                 .hasMessageContaining("has no field \"k\"");
     }
 
-    private static List<DemoRecord> readAll(RecordSource source) throws IOException {
+    private static List<DemoRecord> readAll(RecordSource source) throws Exception {
         List<DemoRecord> records = new ArrayList<>();
-        try (RecordSource.Reader reader = source.open()) {
-            for (DemoRecord next = reader.next(); next != null; next = reader.next()) {
-                records.add(next);
-            }
-        }
+        source.forEach(records::add);
         return records;
     }
 }

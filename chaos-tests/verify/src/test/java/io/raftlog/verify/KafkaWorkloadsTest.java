@@ -30,14 +30,7 @@ class KafkaWorkloadsTest {
     void nothingIsSkippedOrReorderedAndNoWorkloadIsIdle() throws Exception {
         var clients = new KafkaLibrary(KAFKA, "consumer");
         WorkloadPlan workload = WorkloadPlan.of("verify", 1).withReplicationFactor(1);
-        var plan = new VerifyPlan(
-                workload,
-                WORK,
-                WORK,
-                Optional.empty(),
-                Map.of(),
-                folder.resolve("report"),
-                new ReproductionCommand(""));
+        var plan = new VerifyPlan(workload, WORK, WORK, Optional.empty(), Map.of(), folder.resolve("report"), "");
         Node[] node = {start()};
         try {
             node[0].ready().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);

@@ -167,17 +167,8 @@ public final class LoopDisk implements AutoCloseable {
 
     /** Deletes the file that {@link #fillTo} created. */
     public void empty() {
-        delete("filler");
-    }
-
-    /** Deletes the node's ballast file, which reserves space for the case that the disk fills up. */
-    public void deleteBallast() {
-        delete("ballast");
-    }
-
-    private void delete(String name) {
         try {
-            Files.deleteIfExists(mountPoint.resolve(name));
+            Files.deleteIfExists(mountPoint.resolve("filler"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -77,7 +77,7 @@ public final class DemoCommand extends Subcommand {
             cluster.get().start(Demo.START_TIMEOUT, ready -> {});
             return cluster;
         } catch (RuntimeException e) {
-            if (e instanceof LocalClusterException local && local.isAboutPorts()) {
+            if (e instanceof LocalClusterException local && local.isPortConflict()) {
                 cluster.remove();
             } else {
                 finish(cluster, false);
@@ -104,7 +104,7 @@ public final class DemoCommand extends Subcommand {
         }
     }
 
-    private Demo demo() {
+    private Demo demo() throws InterruptedException {
         if (input == null || keyField == null) {
             return Demo.generated(records, keys, this::progress);
         }

@@ -1,6 +1,7 @@
 package io.raftlog.verify.cli;
 
 import io.raftlog.fault.FaultKind;
+import io.raftlog.fault.FaultKind.Requirement;
 import io.raftlog.fault.Testbed;
 import io.raftlog.fault.net.NodeCables;
 import io.raftlog.tools.cluster.AnyPorts;
@@ -20,7 +21,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /**
  * Creates the cluster of {@code raftlog verify} in a temporary directory. Its nodes have disks, networks and clocks of
@@ -52,7 +52,7 @@ record TestbedFactory(
             testbed.get().cluster().start(START_TIMEOUT, ready -> {});
             return testbed;
         } catch (RuntimeException e) {
-            boolean portConflict = e instanceof LocalClusterException local && local.isAboutPorts();
+            boolean portConflict = e instanceof LocalClusterException local && local.isPortConflict();
             // Remove the files after a port conflict, which is retried. After other failures, keep them for inspection.
             testbed.finish(portConflict ? TestbedFactory::remove : this::keep);
             throw e;
@@ -65,7 +65,7 @@ record TestbedFactory(
         try {
             Path directory = Files.createTempDirectory("raftlog-verify-");
             created.push(() -> Files.deleteIfExists(directory));
-            NodeCables cables = anyAvailableFault(FaultKind::needsCables) ? NodeCables.create(nodes) : NodeCables.NONE;
+            NodeCables cables = needs(Requirement.CABLES) ? NodeCables.create(nodes) : NodeCables.NONE;
             created.push(cables::close);
             LocalCluster cluster = LocalCluster.create(
                     directory.resolve("cluster"),
@@ -75,7 +75,7 @@ record TestbedFactory(
                             .withConfig(nodeConfig())
                             .withPlaces(cables.places()));
             created.push(cluster::destroy);
-            Testbed testbed = anyAvailableFault(FaultKind::needsDisks)
+            Testbed testbed = needs(Requirement.DISKS)
                     ? Testbed.withDisks(cluster, seed, directory.resolve("disks"), cables)
                     : Testbed.withCables(cluster, seed, cables);
             // Replace the cluster's cleanup step, because destroying the testbed also destroys the cluster.
@@ -85,7 +85,7 @@ record TestbedFactory(
                 cluster.nodes().forEach(node -> cluster.run(node.id(), upgradeFrom));
                 testbed.setOtherVersion(old);
             });
-            if (anyAvailableFault(FaultKind::needsClocks)) {
+            if (needs(Requirement.CLOCKS)) {
                 testbed.installClocks();
             }
             return testbed;
@@ -103,9 +103,11 @@ record TestbedFactory(
         }
     }
 
-    private boolean anyAvailableFault(Predicate<FaultKind> needs) {
+    /** Whether one of the faults has this requirement, and the machine can meet it. */
+    private boolean needs(Requirement requirement) {
         return kinds.stream()
-                .anyMatch(kind -> needs.test(kind) && kind.unavailable().isEmpty());
+                .anyMatch(kind ->
+                        kind.requirement() == requirement && kind.unavailable().isEmpty());
     }
 
     /** Deletes all files. */

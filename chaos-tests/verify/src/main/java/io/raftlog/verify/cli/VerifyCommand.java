@@ -12,7 +12,6 @@ import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.verify.ClientLibrary;
 import io.raftlog.verify.RaftlogLibrary;
 import io.raftlog.verify.ReportFolder;
-import io.raftlog.verify.ReproductionCommand;
 import io.raftlog.verify.UnhealthyClusterException;
 import io.raftlog.verify.Verification;
 import io.raftlog.verify.VerifyPlan;
@@ -178,8 +177,8 @@ public final class VerifyCommand extends Subcommand {
         try {
             WorkloadPlan workload = workload("verify", runSeed);
             VerifyPlan plan = upgradeFrom == null
-                    ? VerifyPlan.random(workload, nodes(), duration, kinds, folder, repro(runSeed))
-                    : VerifyPlan.upgrade(workload.withoutTransactions(), duration, folder, repro(runSeed));
+                    ? VerifyPlan.random(workload, nodes(), duration, kinds, folder, commandLine(runSeed))
+                    : VerifyPlan.upgrade(workload.withoutTransactions(), duration, folder, commandLine(runSeed));
             LocalCluster cluster = testbed.get().cluster();
             ClientLibrary kafka = new KafkaLibrary(cluster.kafkaServers(), groupProtocol(runSeed));
             ClientLibrary clients = client == WorkloadClient.KAFKA
@@ -215,7 +214,7 @@ public final class VerifyCommand extends Subcommand {
                 Optional.empty(),
                 Map.of(),
                 folder,
-                repro(runSeed));
+                commandLine(runSeed));
         try {
             return Verification.run(clients, global().timeout, plan, progress());
         } catch (UnhealthyClusterException e) {
@@ -282,13 +281,13 @@ public final class VerifyCommand extends Subcommand {
         return stdio().directory().resolve(path);
     }
 
-    private ReproductionCommand repro(long runSeed) {
-        return new ReproductionCommand("raftlog verify --duration " + duration.toMillis() + "ms --seed " + runSeed
+    private String commandLine(long runSeed) {
+        return "raftlog verify --duration " + duration.toMillis() + "ms --seed " + runSeed
                 + (nodes == null ? "" : " --nodes " + nodes)
                 + (faults == null ? "" : " --faults " + faults)
                 + (client == WorkloadClient.RAFTLOG ? "" : " --client kafka")
                 + (upgradeFrom == null ? "" : " --upgrade-from " + upgradeFrom)
-                + (global().bootstrapServers == null ? "" : " -b " + global().bootstrapServers));
+                + (global().bootstrapServers == null ? "" : " -b " + global().bootstrapServers);
     }
 
     /** Prints each step with the time since the start. */

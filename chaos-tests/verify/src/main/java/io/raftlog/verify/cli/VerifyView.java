@@ -56,6 +56,8 @@ final class VerifyView {
                 .formatted(
                         replicas.compared(),
                         Units.bytes(replicas.bytes()),
-                        replicas.differing() == 0 ? "the same on every node" : replicas.differing() + " differences");
+                        replicas.differences() == 0
+                                ? "the same on every node"
+                                : replicas.differences() + " differences");
     }
 }

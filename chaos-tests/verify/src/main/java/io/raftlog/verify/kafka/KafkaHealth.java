@@ -23,13 +23,13 @@ record KafkaHealth(Admin admin, WorkloadPlan workload) implements ClusterHealth 
             Set.of(TransactionState.EMPTY, TransactionState.COMPLETE_COMMIT, TransactionState.COMPLETE_ABORT);
 
     @Override
-    public List<String> notRecovered(boolean quiet) throws InterruptedException {
+    public List<String> problems(boolean idle) throws InterruptedException {
         List<String> problems = new ArrayList<>();
         try {
             for (WorkloadPlan each : workload.topics()) {
                 partitions(each.topic(), problems);
             }
-            if (quiet && workload.copiers() > 0) {
+            if (idle && workload.copiers() > 0) {
                 admin.listTransactions().all().get(REQUEST_TIMEOUT_SECONDS, TimeUnit.SECONDS).stream()
                         .filter(transaction ->
                                 workload.isOwn(transaction.transactionalId()) && !ENDED.contains(transaction.state()))

@@ -31,12 +31,13 @@ class VerifyViewTest {
     void theJsonOutputHasTheSameContent() {
         assertThat(Json.line(result("valid", Map.of(), List.of())))
                 .isEqualTo("{\"verdict\":\"valid\",\"seed\":42,\"seconds\":71.5,\"operations\":{\"acknowledged\":12000,"
-                        + "\"retried\":3,\"succeeded\":20000,\"refused\":9,\"unknown\":7,\"read\":40000},"
+                        + "\"deduplicated\":3,\"succeeded\":20000,\"refused\":9,\"unknown\":7,\"read\":40000},"
                         + "\"workloads\":{\"trimmed\":{\"deleted\":1500}},"
                         + "\"longestGapMs\":812.4,\"faults\":{\"kill\":2},\"timeline\":[{\"kind\":\"kill\","
-                        + "\"fault\":\"kill -9 of node 2\",\"bit\":true,\"at\":3.5,\"lasted\":2.0,\"recovered\":4.25,"
+                        + "\"fault\":\"kill -9 of node 2\",\"effective\":true,\"startSeconds\":3.5,"
+                        + "\"durationSeconds\":2.0,\"recoverySeconds\":4.25,"
                         + "\"problem\":\"\"}],\"skipped\":{\"power\":\"needs disks\"},\"replicas\":{\"compared\":3,"
-                        + "\"bytes\":4100000,\"differing\":0},\"anomalies\":{},\"examples\":"
+                        + "\"bytes\":4100000,\"differences\":0},\"anomalies\":{},\"examples\":"
                         + "[\"verify/0: value 17 is gone\"],\"problems\":[],\"vacuous\":[],\"report\":\"/tmp/r\"}");
     }
 

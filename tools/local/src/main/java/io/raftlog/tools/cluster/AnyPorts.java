@@ -34,7 +34,7 @@ public final class AnyPorts {
             try {
                 return start.from(firstPorts.getAsInt());
             } catch (LocalClusterException e) {
-                if (attempt == MAX_ATTEMPTS || !e.isAboutPorts()) {
+                if (attempt == MAX_ATTEMPTS || !e.isPortConflict()) {
                     throw e;
                 }
             }

@@ -1,11 +1,14 @@
 package io.raftlog.tools.cluster;
 
 import io.raftlog.broker.halt.HaltNote;
+import io.raftlog.broker.halt.HaltNotes;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,6 +29,9 @@ public final class LocalCluster implements AutoCloseable {
     private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(10);
 
     private static final long POLL_INTERVAL_MS = 20;
+    private static final NodeSignals SIGNALS = new NodeSignals(Duration.ofSeconds(30));
+    /** Added to the highest port in use, for the suggested {@code --first-port}. */
+    private static final int SUGGESTED_PORT_OFFSET = 100;
 
     /**
      * The properties of a new cluster.
@@ -101,12 +107,10 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     private final ClusterDirectory directory;
-    private final NodeProcesses processes;
     private volatile boolean ended;
 
     private LocalCluster(ClusterDirectory directory) {
         this.directory = directory;
-        this.processes = new NodeProcesses(directory);
     }
 
     /**
@@ -169,7 +173,7 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     public List<NodeReport> nodes() {
-        return directory.state().nodes().stream().map(processes::report).toList();
+        return directory.state().nodes().stream().map(this::report).toList();
     }
 
     /** The library that the node's process preloads at its next start, if it exists. */
@@ -178,7 +182,7 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     public NodeReport node(int id) {
-        return processes.report(directory.member(id));
+        return report(directory.member(id));
     }
 
     /** Whether any node runs. */
@@ -225,8 +229,7 @@ public final class LocalCluster implements AutoCloseable {
     /** Reassigns the ports, starting at {@code firstPort}, if no node is running and one of the ports is in use. */
     public void reassignPortsIfInUse(int firstPort) {
         try (ClusterDirectory.Lock lock = lock()) {
-            if (!isRunning()
-                    && !NodeProcesses.portsInUse(directory.state().nodes()).isEmpty()) {
+            if (!isRunning() && !portsInUse(directory.state().nodes()).isEmpty()) {
                 directory.write(ClusterPlan.moved(directory.state(), firstPort));
             }
         }
@@ -241,10 +244,10 @@ public final class LocalCluster implements AutoCloseable {
     public void start(Duration timeout, Consumer<NodeReady> progress) {
         try (ClusterDirectory.Lock lock = lock()) {
             List<Integer> stopped = directory.state().nodes().stream()
-                    .filter(node -> processes.report(node).state() == NodeState.STOPPED)
+                    .filter(node -> report(node).state() == NodeState.STOPPED)
                     .map(ClusterState.Member::id)
                     .toList();
-            processes.start(stopped, timeout, progress, this::requireNotEnded);
+            startNodes(stopped, timeout, progress);
         }
     }
 
@@ -256,8 +259,10 @@ public final class LocalCluster implements AutoCloseable {
     /** Starts one node and waits until it is ready. Throws if it is already running. */
     public void startNode(int id, Duration timeout, Consumer<NodeReady> progress) {
         try (ClusterDirectory.Lock lock = lock()) {
-            requireState(id, NodeState.STOPPED, "is already running");
-            processes.start(List.of(id), timeout, progress, this::requireNotEnded);
+            if (node(id).state() != NodeState.STOPPED) {
+                throw new LocalClusterException(ErrorCode.INVALID_REQUEST, "node " + id + " is already running");
+            }
+            startNodes(List.of(id), timeout, progress);
         }
     }
 
@@ -266,7 +271,7 @@ public final class LocalCluster implements AutoCloseable {
         try (ClusterDirectory.Lock lock = lock()) {
             ClusterState.Member joining = ClusterPlan.nextMember(directory.state());
             directory.write(directory.state().with(joining));
-            processes.start(List.of(joining.id()), timeout, progress, this::requireNotEnded);
+            startNodes(List.of(joining.id()), timeout, progress);
             return joining.id();
         }
     }
@@ -274,24 +279,24 @@ public final class LocalCluster implements AutoCloseable {
     /** Stops one node gracefully if it runs, then starts it and waits until it is ready. */
     public void restart(int id, Duration timeout, Consumer<NodeReady> progress) {
         try (ClusterDirectory.Lock lock = lock()) {
-            processes.stop(List.of(directory.member(id)));
-            processes.start(List.of(id), timeout, progress, this::requireNotEnded);
+            stopNodes(List.of(directory.member(id)));
+            startNodes(List.of(id), timeout, progress);
         }
     }
 
     /** {@code kill -9}: the process has ended when this returns. Throws if it is not running. */
     public void kill(int id) {
-        processes.kill(id);
+        SIGNALS.kill(id, running(id));
     }
 
     /** {@code kill -STOP}: the process keeps its connections, and does not respond once this returns. */
     public void pause(int id) {
-        processes.pause(id);
+        SIGNALS.pause(id, running(id));
     }
 
     /** Ends {@link #pause}. */
     public void resume(int id) {
-        processes.resume(id);
+        SIGNALS.resume(running(id));
     }
 
     /** {@link #resume} for every running node; no effect on those that were not paused. */
@@ -306,7 +311,7 @@ public final class LocalCluster implements AutoCloseable {
     /** Stops all nodes gracefully, at the same time. Kills those that do not stop in time. */
     public List<StopOutcome> stop() {
         try (ClusterDirectory.Lock lock = lock()) {
-            return processes.stop(directory.state().nodes());
+            return stopNodes(directory.state().nodes());
         }
     }
 
@@ -316,14 +321,14 @@ public final class LocalCluster implements AutoCloseable {
      */
     public void end() {
         try (ClusterDirectory.Lock lock = lockForShutdown()) {
-            processes.killAll();
+            killAll();
         }
     }
 
     /** Like {@link #end}; then deletes the cluster's files, and nothing else. */
     public void destroy() {
         try (ClusterDirectory.Lock lock = lockForShutdown()) {
-            processes.killAll();
+            killAll();
             directory.delete(directory.state());
         }
     }
@@ -338,7 +343,102 @@ public final class LocalCluster implements AutoCloseable {
 
     /** The last lines of a node's log. */
     public List<String> logTail(int id, int lines) {
-        return LogTail.of(processes.report(directory.member(id)).logFile(), lines);
+        return LogTail.of(node(id).logFile(), lines);
+    }
+
+    /** Starts these nodes and waits until all are ready. If that fails, those started here are stopped again. */
+    private void startNodes(List<Integer> ids, Duration timeout, Consumer<NodeReady> progress) {
+        requireFreePorts(ids.stream().map(directory::member).toList());
+        List<ClusterState.Member> started = new ArrayList<>();
+        try {
+            for (int id : ids) {
+                requireNotEnded();
+                NodeProcess.configure(directory, directory.state(), directory.member(id));
+                ClusterState.Member node = directory
+                        .member(id)
+                        .withProcess(Optional.of(NodeProcess.start(directory, directory.member(id))));
+                // Add the node to the list first, so that it is stopped even if the state file cannot be written.
+                started.add(node);
+                directory.write(directory.state().with(node));
+            }
+            new ReadinessWaiter(directory, directory.state().clusterId(), started).await(timeout, progress);
+        } catch (RuntimeException e) {
+            stopNodes(started);
+            throw e;
+        }
+    }
+
+    private static List<StopOutcome> stopNodes(List<ClusterState.Member> nodes) {
+        return SIGNALS.stop(nodes.stream().map(ClusterState.Member::process).toList());
+    }
+
+    private void killAll() {
+        directory.state().nodes().stream()
+                .flatMap(node -> node.process().stream())
+                .filter(ProcessIdentity::isAlive)
+                .forEach(SIGNALS::tryKill);
+    }
+
+    private ProcessIdentity running(int id) {
+        return directory
+                .member(id)
+                .process()
+                .filter(ProcessIdentity::isAlive)
+                .orElseThrow(() -> new LocalClusterException(
+                        ErrorCode.NOT_FOUND,
+                        "node " + id + " is not running",
+                        "start it:  raftlog local restart " + id));
+    }
+
+    private static void requireFreePorts(List<ClusterState.Member> nodes) {
+        List<Integer> taken = portsInUse(nodes);
+        if (!taken.isEmpty()) {
+            throw new LocalClusterException(
+                    ErrorCode.ADDRESS_IN_USE,
+                    "other processes have taken ports of the cluster: "
+                            + taken.stream().map(String::valueOf).collect(Collectors.joining(", ")),
+                    "end them, or start the cluster on other ports, with its data:",
+                    "  raftlog local stop",
+                    "  raftlog local start --first-port " + (Collections.max(taken) + SUGGESTED_PORT_OFFSET));
+        }
+    }
+
+    /** The ports of these stopped nodes that other processes use. */
+    private static List<Integer> portsInUse(List<ClusterState.Member> nodes) {
+        return nodes.stream()
+                // No other process can take the ports of a node that has its own network namespace.
+                .filter(node -> node.place().networkNamespace().isEmpty())
+                .flatMap(node -> node.ports().boxed())
+                .filter(port -> !FreePorts.isFree(port))
+                .toList();
+    }
+
+    private NodeReport report(ClusterState.Member node) {
+        Optional<ProcessIdentity> process = node.process().filter(ProcessIdentity::isAlive);
+        NodeState state = process.map(alive -> alive.isPaused() ? NodeState.PAUSED : NodeState.RUNNING)
+                .orElse(NodeState.STOPPED);
+        Path log = directory.logs(node.id()).resolve("node.log");
+        return new NodeReport(
+                node.id(),
+                state,
+                process.map(ProcessIdentity::pid),
+                node.address(),
+                node.raftAddress(),
+                node.httpAddress(),
+                directory.data(node.id()),
+                log,
+                halted(node, state));
+    }
+
+    private Optional<HaltNote> halted(ClusterState.Member node, NodeState state) {
+        if (state != NodeState.STOPPED) {
+            return Optional.empty();
+        }
+        // Only a note of the node's last process counts. Other notes explain why earlier processes stopped.
+        return HaltNotes.in(directory.data(node.id())).stream()
+                .filter(note ->
+                        node.process().filter(last -> last.pid() == note.pid()).isPresent())
+                .reduce((earlier, later) -> later);
     }
 
     private ClusterDirectory.Lock lock() {
@@ -358,7 +458,7 @@ public final class LocalCluster implements AutoCloseable {
         ended = true;
         long deadline = System.nanoTime() + LOCK_TIMEOUT.toNanos();
         while (true) {
-            processes.killAll();
+            killAll();
             Optional<ClusterDirectory.Lock> lock = directory.tryLock();
             if (lock.isPresent()) {
                 return lock.get();
@@ -374,12 +474,6 @@ public final class LocalCluster implements AutoCloseable {
         if (ended) {
             throw new LocalClusterException(
                     ErrorCode.CLOSED, "the local cluster in " + directory.root() + " is shut down");
-        }
-    }
-
-    private void requireState(int id, NodeState expected, String problem) {
-        if (processes.report(directory.member(id)).state() != expected) {
-            throw new LocalClusterException(ErrorCode.INVALID_REQUEST, "node " + id + " " + problem);
         }
     }
 }

@@ -25,7 +25,7 @@ public final class LocalClusterException extends RuntimeException {
     }
 
     /** Whether a port was in use, so that a retry with other ports may succeed. */
-    public boolean isAboutPorts() {
+    public boolean isPortConflict() {
         return code == ErrorCode.ADDRESS_IN_USE
                 || advice.stream().anyMatch(line -> line.contains(ErrorCode.ADDRESS_IN_USE.label()));
     }

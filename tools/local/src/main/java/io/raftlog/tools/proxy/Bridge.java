@@ -18,19 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class Bridge {
     private static final int CHUNK_BYTES = 32 << 10;
 
-    /** Callbacks to the relay. */
-    interface Owner {
-        /** The target refused the connection. */
-        void refused(Bridge bridge);
-
-        /** The target ended its connection. Runs the callback once it is known whether the target still listens. */
-        void serverClosed(Runnable callback);
-
-        void closed(Bridge bridge);
-    }
-
     private final ProxyLoop loop;
-    private final Owner owner;
+    private final Relay relay;
     private final SocketAddress target;
     private final Side client;
     private final Flow forward;
@@ -42,10 +31,10 @@ final class Bridge {
     private long wakeNanos = Long.MAX_VALUE;
 
     /** @param forward the lane from the client to the target */
-    Bridge(ProxyLoop loop, Owner owner, SocketChannel accepted, SocketAddress target, Lane forward, Lane reverse)
+    Bridge(ProxyLoop loop, Relay relay, SocketChannel accepted, SocketAddress target, Lane forward, Lane reverse)
             throws IOException {
         this.loop = loop;
-        this.owner = owner;
+        this.relay = relay;
         this.target = target;
         this.forward = new Flow(forward);
         this.reverse = new Flow(reverse);
@@ -121,7 +110,7 @@ final class Bridge {
                 connected = server.channel.finishConnect();
             }
         } catch (IOException refused) {
-            owner.refused(this);
+            relay.refuse();
             abort();
         }
     }
@@ -165,7 +154,7 @@ final class Bridge {
             flow.ended(how, System.nanoTime());
             return;
         }
-        owner.serverClosed(() -> {
+        relay.serverClosed(() -> {
             flow.ended(how, System.nanoTime());
             ready();
         });
@@ -256,6 +245,6 @@ final class Bridge {
         if (server != null) {
             server.close(reset);
         }
-        owner.closed(this);
+        relay.closed(this);
     }
 }

@@ -68,7 +68,7 @@ final class Flow {
 
     /** Drops the bytes in transit if the lane loses bytes. Called only once the target is connected. */
     void applyCondition() {
-        if (lane.condition().passage() == Passage.SWALLOWED && !chunks.isEmpty()) {
+        if (lane.condition().passage() == Passage.DROPPED && !chunks.isEmpty()) {
             chunks.clear();
             bytes = 0;
             lostBytes = true;
@@ -77,7 +77,7 @@ final class Flow {
 
     /** Whether the connection must break because bytes in the middle are missing. */
     boolean mustReset() {
-        return lostBytes && lane.condition().passage() != Passage.SWALLOWED;
+        return lostBytes && lane.condition().passage() != Passage.DROPPED;
     }
 
     /** The bytes that may be delivered now; null if there are none. Report a write with {@link #delivered}. */

@@ -13,7 +13,7 @@ import java.time.Duration;
 public record LinkCondition(Passage passage, Duration delay, Duration jitter) {
     public static final LinkCondition NORMAL = new LinkCondition(Passage.OPEN, Duration.ZERO, Duration.ZERO);
     public static final LinkCondition HELD = new LinkCondition(Passage.HELD, Duration.ZERO, Duration.ZERO);
-    public static final LinkCondition SWALLOWED = new LinkCondition(Passage.SWALLOWED, Duration.ZERO, Duration.ZERO);
+    public static final LinkCondition DROPPED = new LinkCondition(Passage.DROPPED, Duration.ZERO, Duration.ZERO);
 
     public LinkCondition {
         if (delay.isNegative() || jitter.isNegative()) {

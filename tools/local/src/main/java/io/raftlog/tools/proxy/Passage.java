@@ -6,5 +6,5 @@ public enum Passage {
     /** Bytes are held and delivered late, as when TCP retransmits after a short outage. */
     HELD,
     /** Bytes are lost. A connection that lost any breaks afterwards, because its stream has a gap. */
-    SWALLOWED
+    DROPPED
 }

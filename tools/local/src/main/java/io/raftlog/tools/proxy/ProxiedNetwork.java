@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The links between the nodes of a cluster, with a condition for each direction. Clients bypass these links and reach
@@ -148,18 +149,12 @@ public final class ProxiedNetwork implements AutoCloseable {
 
     /** Breaks all connections along these directions. New ones are possible. */
     public void breakConnections(Collection<Direction> directions) {
-        loop.call(() -> links.stream()
-                .filter(link -> directions.contains(link.direction())
-                        || directions.contains(link.direction().reversed()))
-                .forEach(link -> link.relay().breakConnections()));
+        loop.call(() -> relaysAlong(directions).forEach(Relay::breakConnections));
     }
 
     /** Closes this direction of every connection between the two nodes. */
     public void halfClose(Direction direction) {
-        loop.call(() -> links.stream()
-                .filter(link ->
-                        link.direction().equals(direction) || link.direction().equals(direction.reversed()))
-                .forEach(link -> link.relay().halfClose(lane(direction))));
+        loop.call(() -> relaysAlong(Set.of(direction)).forEach(relay -> relay.halfClose(lane(direction))));
     }
 
     /** The number of open connections that were dialed in this direction. */
@@ -172,16 +167,21 @@ public final class ProxiedNetwork implements AutoCloseable {
     }
 
     /** The number of bytes that were held, delayed or lost so far, in all directions. */
-    public long harmedBytes() {
+    public long affectedBytes() {
         return lanes.values().stream().mapToLong(Lane::affectedBytes).sum();
     }
 
     private void apply(Collection<Direction> directions, LinkCondition condition) {
         directions.forEach(direction -> lane(direction).set(condition));
-        links.stream()
+        relaysAlong(directions).forEach(Relay::applyCondition);
+    }
+
+    /** The relays whose connections carry bytes in one of these directions, whichever node dialed. */
+    private Stream<Relay> relaysAlong(Collection<Direction> directions) {
+        return links.stream()
                 .filter(link -> directions.contains(link.direction())
                         || directions.contains(link.direction().reversed()))
-                .forEach(link -> link.relay().applyCondition());
+                .map(Link::relay);
     }
 
     private Lane lane(Direction direction) {

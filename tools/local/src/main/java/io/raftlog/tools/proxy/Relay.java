@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Confined to the event loop.
  */
-final class Relay implements Bridge.Owner {
+final class Relay {
     private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
     private static final long RETRY_INTERVAL_NANOS = Duration.ofMillis(30).toNanos();
     private static final int BACKLOG = 64;
@@ -81,13 +81,8 @@ final class Relay implements Bridge.Owner {
         }
     }
 
-    @Override
-    public void refused(Bridge bridge) {
-        refuse();
-    }
-
-    @Override
-    public void serverClosed(Runnable callback) {
+    /** The target ended a connection. Runs the callback once it is known whether the target still listens. */
+    void serverClosed(Runnable callback) {
         probe(listening -> {
             if (!listening && forward.isOpen() && reverse.isOpen()) {
                 refuse();
@@ -96,12 +91,12 @@ final class Relay implements Bridge.Owner {
         });
     }
 
-    @Override
-    public void closed(Bridge bridge) {
+    void closed(Bridge bridge) {
         bridges.remove(bridge);
     }
 
-    private void refuse() {
+    /** Stops listening, because the target refuses connections. */
+    void refuse() {
         if (listener != null) {
             closeQuietly(listener);
             listener = null;

@@ -79,7 +79,7 @@ class FlowProperties {
 
     @Example
     void aConnectionThatLostBytesBreaksWhenTheLaneOpensAndNotBefore() {
-        lane.set(LinkCondition.SWALLOWED);
+        lane.set(LinkCondition.DROPPED);
         flow.enqueue(bytes(1), 0);
         flow.applyCondition();
 
@@ -93,7 +93,7 @@ class FlowProperties {
 
     @Example
     void anIdleConnectionSurvivesALossyPeriod() {
-        lane.set(LinkCondition.SWALLOWED);
+        lane.set(LinkCondition.DROPPED);
         flow.applyCondition();
         lane.set(LinkCondition.NORMAL);
         flow.enqueue(bytes(3), 0);

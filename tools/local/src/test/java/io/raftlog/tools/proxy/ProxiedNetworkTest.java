@@ -93,7 +93,7 @@ class ProxiedNetworkTest {
 
             assertThat(receive(client, 1)).as("the other direction").containsExactly(8);
             assertSilent(server);
-            assertThat(network.harmedBytes()).isEqualTo(1);
+            assertThat(network.affectedBytes()).isEqualTo(1);
 
             network.heal(Set.of(FORWARD));
 
@@ -105,10 +105,10 @@ class ProxiedNetworkTest {
     void lostBytesResetTheConnectionAfterHealing() throws Exception {
         try (Socket client = dial();
                 Socket server = accept()) {
-            network.set(Set.of(FORWARD), LinkCondition.SWALLOWED);
+            network.set(Set.of(FORWARD), LinkCondition.DROPPED);
             send(client, 7);
 
-            await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> network.harmedBytes() == 1);
+            await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> network.affectedBytes() == 1);
             assertSilent(server);
 
             network.healAll();
@@ -136,7 +136,7 @@ class ProxiedNetworkTest {
 
     @Test
     void aConnectionMadeDuringACutIsSilentAndWorksAfterwards() throws Exception {
-        network.set(Set.of(REVERSE), LinkCondition.SWALLOWED);
+        network.set(Set.of(REVERSE), LinkCondition.DROPPED);
         try (Socket client = dial()) {
             send(client, 1);
             assertSilent(client);
@@ -168,7 +168,7 @@ class ProxiedNetworkTest {
     @Test
     void aCutHidesThatThePortIsClosed() throws Exception {
         node2.close();
-        network.set(Set.of(FORWARD), LinkCondition.SWALLOWED);
+        network.set(Set.of(FORWARD), LinkCondition.DROPPED);
 
         try (Socket client = dial()) {
             assertSilent(client);
@@ -207,17 +207,17 @@ class ProxiedNetworkTest {
             network.flap(Set.of(FORWARD), LinkCondition.HELD, Duration.ofMillis(20), Duration.ofMillis(20));
             // A fixed number of round trips could all fall into one open phase.
             long deadline = System.nanoTime() + Duration.ofMillis(TIMEOUT_MS).toNanos();
-            for (int i = 0; i < 20 || (network.harmedBytes() == 0 && System.nanoTime() - deadline < 0); i++) {
+            for (int i = 0; i < 20 || (network.affectedBytes() == 0 && System.nanoTime() - deadline < 0); i++) {
                 send(client, i % 100);
                 assertThat(receive(server, 1)).containsExactly(i % 100);
             }
-            assertThat(network.harmedBytes()).as("bytes that were held").isPositive();
+            assertThat(network.affectedBytes()).as("bytes that were held").isPositive();
 
             network.healAll();
-            long before = network.harmedBytes();
+            long before = network.affectedBytes();
             send(client, 1);
             receive(server, 1);
-            assertThat(network.harmedBytes()).isEqualTo(before);
+            assertThat(network.affectedBytes()).isEqualTo(before);
         }
     }
 
