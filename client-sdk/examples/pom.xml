@@ -89,5 +89,12 @@
         </dependency>
       </dependencies>
     </profile>
+    <profile>
+      <!-- The nodes start faster from the distribution, which has a class archive in this profile. -->
+      <id>full</id>
+      <properties>
+        <surefire.distribution>${project.basedir}/../../tools/target/dist</surefire.distribution>
+      </properties>
+    </profile>
   </profiles>
 </project>

@@ -56,4 +56,15 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <!-- The nodes start faster from the distribution, which has a class archive in this profile. The JVM that
+           LeftBehindTest starts still runs them from raftlog-node, as the fast tier does. -->
+      <id>full</id>
+      <properties>
+        <surefire.distribution>${project.basedir}/../../tools/target/dist</surefire.distribution>
+      </properties>
+    </profile>
+  </profiles>
 </project>
