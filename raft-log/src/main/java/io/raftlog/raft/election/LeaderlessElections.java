@@ -39,7 +39,7 @@ public final class LeaderlessElections {
      * The delay before the intended leader of a new group starts an election, so that the other members can open the
      * group. They wait at least 200 ms longer before they start an election themselves.
      */
-    static final long CREATION_DELAY_MS = 100;
+    private static final long CREATION_DELAY_MS = 100;
 
     /** How long the other members of a new group wait for its intended leader, which may be slow to open the group. */
     static final long YIELD_MS = 5_000;
@@ -94,11 +94,16 @@ public final class LeaderlessElections {
      * Makes this node start the first election of a new group, because it is the intended leader: any other winner
      * would only have to transfer leadership to it. Call this once the group is open here.
      */
-    void leadFirst(UUID group) {
+    void leadFirst(UUID group, int members) {
         Attempts attempt = new Attempts();
-        attempt.backoffMs = CREATION_DELAY_MS;
+        attempt.backoffMs = creationDelayMs(members);
         attempt.intendedLeader = true;
         attempts.put(group, attempt);
+    }
+
+    /** The delay before {@link #leadFirst} takes effect. A sole member has no other members to wait for. */
+    static long creationDelayMs(int members) {
+        return members == 1 ? 0 : CREATION_DELAY_MS;
     }
 
     /**

@@ -44,10 +44,10 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
     }
 
     /** See {@link LeaderlessElections#leadFirst}. */
-    public void leadFirst(UUID group) {
+    public void leadFirst(UUID group, int members) {
         try {
-            executor.execute(() -> schedule.leadFirst(group));
-            executor.schedule(this::check, LeaderlessElections.CREATION_DELAY_MS, TimeUnit.MILLISECONDS);
+            executor.execute(() -> schedule.leadFirst(group, members));
+            executor.schedule(this::check, LeaderlessElections.creationDelayMs(members), TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             LOG.trace("the monitor is closed", e);
         }

@@ -220,7 +220,7 @@ public final class RaftHost implements AutoCloseable {
     public void addGroup(UUID groupId, List<RaftMember> members, ReplicaHistory history) throws IOException {
         lifecycle.open(groupId, PeerIds.group(groupId, members), history);
         if (members.get(0).nodeId() == config.nodeId()) {
-            leaderlessGroups.leadFirst(groupId);
+            leaderlessGroups.leadFirst(groupId, members.size());
         }
     }
 

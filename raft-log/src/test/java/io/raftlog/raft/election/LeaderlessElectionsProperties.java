@@ -186,11 +186,21 @@ class LeaderlessElectionsProperties {
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 100) int groups) {
         var elections = new LeaderlessElections(new Random(seed));
         UUID first = new UUID(1, 0);
-        elections.leadFirst(first);
+        elections.leadFirst(first, 3);
 
         assertThat(elections.decide(leaderless(groups, 99)).start()).isEmpty();
         assertThat(elections.decide(leaderless(groups, 199)).start()).containsExactly(first);
         assertThat(elections.decide(leaderless(groups, 199)).start()).isEmpty();
+    }
+
+    @Property(tries = 100)
+    void theSoleMemberOfANewGroupStartsItsElectionImmediately(
+            @ForAll long seed, @ForAll @IntRange(min = 1, max = 100) int groups) {
+        var elections = new LeaderlessElections(new Random(seed));
+        UUID first = new UUID(1, 0);
+        elections.leadFirst(first, 1);
+
+        assertThat(elections.decide(leaderless(groups, 0)).start()).containsExactly(first);
     }
 
     @Property(tries = 100)
