@@ -26,7 +26,10 @@ import org.junit.jupiter.api.io.TempDir;
 class NewReplicaVotesTest {
     private static final UUID GROUP = new UUID(19, 95);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
-    private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(400);
+
+    /** The timeout never expires, so a loaded machine cannot change the leader. */
+    private static final Duration ELECTION_TIMEOUT = Duration.ofMinutes(10);
+
     private static final String VOTE = "RaftServerImpl.requestVote";
 
     @TempDir
@@ -45,10 +48,11 @@ class NewReplicaVotesTest {
         first.addGroup(GROUP, members);
         second.addGroup(GROUP, members);
         await().until(() -> status(first).leaderReady() || status(second).leaderReady());
+        assertThat(first.submit(GROUP, members, ByteBuffer.wrap(new byte[3]), DEADLINE))
+                .succeedsWithin(DEADLINE);
+        // Both members have accepted the entry, so neither is still a candidate.
         RaftHost leader = status(first).leader() ? first : second;
         second = leader == first ? second : first;
-        assertThat(leader.submit(GROUP, members, ByteBuffer.wrap(new byte[3]), DEADLINE))
-                .succeedsWithin(DEADLINE);
         await().until(() -> status(second).commitIndex() >= 0);
         hosts.remove(leader);
         leader.close();
@@ -65,6 +69,7 @@ class NewReplicaVotesTest {
     @Test
     void aNewReplicaElectsALeaderBeforeItHasAnEntry() throws Exception {
         third.addGroup(GROUP, members, ReplicaHistory.NEW);
+        assertThat(second.startElection(GROUP)).isTrue();
 
         assertThat(second.submit(GROUP, members, ByteBuffer.wrap(new byte[3]), DEADLINE))
                 .succeedsWithin(DEADLINE);
@@ -81,8 +86,9 @@ class NewReplicaVotesTest {
                 (voter, candidate, details) ->
                         candidate.equals(candidateWithEntries) && voteRequests.incrementAndGet() > 0);
         third.addGroup(GROUP, members, ReplicaHistory.UNKNOWN);
+        assertThat(second.startElection(GROUP)).isTrue();
 
-        // If the third member's vote counted, two requests would elect a leader: a pre-vote and a vote.
+        // If the third member's vote counted, two requests would be enough: a pre-vote and a vote.
         await().until(() -> voteRequests.get() > 2);
         assertThat(status(second).leader() || status(third).leader()).isFalse();
     }

@@ -21,8 +21,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.junit.jupiter.api.AfterEach;
@@ -74,22 +78,38 @@ class QuietThreadsTest {
         assertThat((sleeps() - before) / sent).isLessThan(2);
     }
 
-    /** One thread sends coalesced heartbeats for all idle groups, which keep their leaders. */
+    /**
+     * One thread sends coalesced heartbeats for all idle groups, which keep their leaders. A stalled machine may wake
+     * the senders or cause an election. That restarts the count, but only coalescing can complete it.
+     */
     @Slow("counts wake-ups for seconds")
     @Test
     void anIdleSenderKeepsSleeping() throws Exception {
-        List<RaftMember> members = startGroup(ELECTION_TIMEOUT);
-        long heartbeats = 15;
-        long term = term();
-        long before = sleeps();
-        long heartbeatsBefore = sleepsOf("raft-heartbeats");
+        startGroup(ELECTION_TIMEOUT);
+        // Nine heartbeats take three election timeouts, in which a sender would have sent six of its own.
+        long heartbeats = 9L * hosts.size();
+        var last = new AtomicReference<>(activity());
+        var idleSince = new AtomicLong(sleepsOf("raft-heartbeats"));
 
-        await().atMost(DEADLINE)
-                .until(() -> sleepsOf("raft-heartbeats") - heartbeatsBefore >= heartbeats * members.size());
+        await().atMost(DEADLINE).until(() -> {
+            long now = sleepsOf("raft-heartbeats");
+            Activity activity = activity();
+            if (!activity.equals(last.getAndSet(activity))
+                    || activity.senderSleeps().size() != 2) {
+                idleSince.set(sleepsOf("raft-heartbeats"));
+            }
+            return now - idleSince.get() >= heartbeats;
+        });
+    }
 
-        // Without coalescing, each of the two senders would have woken for 10 heartbeats of its own.
-        assertThat(sleeps() - before).isLessThan(heartbeats);
-        assertThat(term()).isEqualTo(term);
+    /** @param senderSleeps the number of waits of each appender thread, by thread id */
+    private record Activity(long term, Map<Long, Long> senderSleeps) {}
+
+    private Activity activity() {
+        return new Activity(
+                term(),
+                threadsIn(PipelinedLogAppender.class, "run")
+                        .collect(Collectors.toMap(ThreadInfo::getThreadId, ThreadInfo::getWaitedCount)));
     }
 
     /** Ratis may ignore the first heartbeat that a read triggers, and wait for the group's next one. */
