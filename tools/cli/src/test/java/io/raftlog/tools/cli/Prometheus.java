@@ -73,6 +73,7 @@ final class Prometheus implements AutoCloseable {
     /** Waits until an expression has a value that is a number. */
     void awaitNumber(String expression) {
         await().atMost(DEADLINE)
+                .pollDelay(Duration.ZERO)
                 .ignoreExceptions()
                 .untilAsserted(() -> assertThat(values(expression))
                         .as(expression)
