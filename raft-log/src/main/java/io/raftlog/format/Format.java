@@ -6,7 +6,7 @@ import java.util.Locale;
 /**
  * The formats that nodes store and replicate, with their version at each cluster level.
  *
- * <p>To change a format, raise {@link #LEVELS}, add a version to its constant, write the new layout only
+ * <p>To change a format, raise {@link #LEVELS}, add a version to the format's constant, write the new layout only
  * {@linkplain #at at} that level, and keep reading the old layouts.
  */
 public enum Format {
@@ -35,7 +35,10 @@ public enum Format {
         this.byLevel = List.of(byLevel);
     }
 
-    /** The newest version that may be written at this cluster level. Each level above {@link #LEVELS} adds one. */
+    /**
+     * Returns the newest version that may be written at this cluster level. Each level above {@link #LEVELS} increments
+     * the version by one.
+     */
     public int at(int level) {
         return byLevel.get(Math.min(level, byLevel.size()) - 1) + Math.max(0, level - LEVELS);
     }

@@ -1,8 +1,8 @@
 package io.raftlog.format;
 
 /**
- * A Raft log has a command that only later versions of raftlog understand: this node was started with an older version
- * after the cluster level was raised. Nothing is lost; the node continues once it runs the later version again.
+ * Thrown when a Raft log contains a command that only a later version of raftlog can read. This happens if a node is
+ * downgraded after the cluster level was raised. No data is lost: the node resumes once it is upgraded again.
  */
 public final class NewerCommandException extends RuntimeException {
     private static final long serialVersionUID = 1L;

@@ -1,8 +1,8 @@
 /**
- * The formats of what nodes store and replicate, and the cluster level that says which of them are written.
+ * The storage and replication formats, and the cluster level that selects which versions are written.
  *
  * <p>A cluster has one level, kept in its metadata. Every node writes the formats of that level and reads those of all
- * levels up to its own newest. So nodes of two versions work together, and a node can go back to its old version, until
+ * levels that it supports. Nodes of different versions can therefore interoperate, and a node can be downgraded until
  * the level is raised.
  */
 @NullMarked

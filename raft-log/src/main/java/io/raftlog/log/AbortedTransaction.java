@@ -9,9 +9,10 @@ import java.util.Optional;
  *
  * <p>Immutable.
  *
- * @param firstOffset offset of its first record
- * @param lastOffset offset of its marker
- * @param lastStableOffset last stable offset after the marker: each transaction aborted later begins there or beyond
+ * @param firstOffset the offset of the transaction's first record
+ * @param lastOffset the offset of the abort marker
+ * @param lastStableOffset the last stable offset after the marker; every transaction aborted later begins at or after
+ *     it
  */
 public record AbortedTransaction(long producerId, long firstOffset, long lastOffset, long lastStableOffset) {
     public AbortedTransaction {

@@ -51,10 +51,10 @@ public final class BatchCursor {
     }
 
     /**
-     * Steps to the next batch; false at the limit.
+     * Advances to the next batch, and returns false if the limit is reached.
      *
-     * @throws CorruptLogException if there is no valid header of a batch that ends within the limit and follows the
-     *     previous one; the cursor has not moved then
+     * @throws CorruptLogException if the next header is invalid, or its batch crosses the limit or does not follow the
+     *     previous batch; the cursor then stays where it is
      */
     public boolean next() throws IOException {
         if (nextPosition == limit) {
@@ -93,7 +93,7 @@ public final class BatchCursor {
                 && headerAt(nextPosition).baseOffset() <= offset;
     }
 
-    /** Steps to the batch that contains {@code offset}, or else the first one after it; false if there is none. */
+    /** Advances to the first batch that contains {@code offset} or lies after it. Returns false if there is none. */
     public boolean nextTo(long offset) throws IOException {
         while (next()) {
             if (nextOffset > offset) {
@@ -135,7 +135,7 @@ public final class BatchCursor {
         }
     }
 
-    /** All bytes of the current batch, valid until the next step. */
+    /** Returns the whole current batch. Its bytes are valid only until the cursor advances. */
     public RecordBatch batch() throws IOException {
         int size = header().sizeInBytes();
         int at = inWindow(position, size);

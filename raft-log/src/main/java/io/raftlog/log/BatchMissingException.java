@@ -3,7 +3,10 @@ package io.raftlog.log;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** The log does not contain the requested batches, byte for byte: they were truncated or never written. */
+/**
+ * Thrown when the log does not contain the exact bytes of the requested batches, because they were truncated or never
+ * written.
+ */
 public final class BatchMissingException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -3,14 +3,14 @@ package io.raftlog.log;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the log needs to know about a record batch without parsing it.
+ * The metadata of a record batch that the log needs to append and index it without parsing it.
  *
  * <p>Immutable.
  *
  * @param nextOffset offset after its last record
  * @param sizeBytes size of the whole batch, header included
  * @param maxTimestamp largest timestamp of its records; -1 if there is none
- * @param aborted the transaction that it aborts; null if it aborts none
+ * @param aborted the aborted transaction if the batch is an abort marker, otherwise null
  */
 public record BatchSpan(
         long baseOffset,

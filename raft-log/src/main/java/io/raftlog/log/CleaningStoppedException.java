@@ -3,7 +3,7 @@ package io.raftlog.log;
 import java.io.IOException;
 
 /**
- * Compaction of a log ended early, because its throttle stopped it or the log was closed or changed. The log is intact.
+ * Thrown when compaction is cancelled by its throttle, or because the log was closed or modified. The log is intact.
  */
 public final class CleaningStoppedException extends IOException {
     private static final long serialVersionUID = 1L;

@@ -9,13 +9,13 @@ import java.util.Optional;
  * <p>Immutable.
  *
  * @param deleteRetentionMs how long a tombstone is kept after the first compaction that read it
- * @param minLagMs records younger than this are not compacted, nor are any after them
- * @param maxLagMs records older than this are compacted, however little that saves
+ * @param minLagMs records younger than this are not compacted, and neither are later records
+ * @param maxLagMs records older than this are compacted, regardless of the dirty ratio
  * @param minDirtyRatio share of bytes not compacted yet, from 0 to 1, above which compaction is due
  */
 public record CompactionPolicy(long deleteRetentionMs, long minLagMs, long maxLagMs, double minDirtyRatio) {
     /**
-     * What to compact.
+     * The pending compaction work of one log.
      *
      * @param endOffset base offset of the first segment that must not be changed
      * @param dirtyRatio share of the bytes below {@code endOffset} that are not compacted yet

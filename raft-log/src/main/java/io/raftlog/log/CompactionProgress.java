@@ -5,8 +5,8 @@ package io.raftlog.log;
  *
  * <p>Immutable.
  *
- * @param firstDirtyOffset first offset not compacted yet; below it each key has only its newest record, and only
- *     tombstones are left to remove
+ * @param firstDirtyOffset the first offset that is not compacted yet; below it, each key has only its latest record,
+ *     which may be a tombstone
  * @param earliestDeleteHorizonMs the earliest time at which a tombstone in the compacted range may be dropped;
  *     {@link #NO_TOMBSTONE} if that range has no tombstone
  */

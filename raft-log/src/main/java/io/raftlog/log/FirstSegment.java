@@ -15,11 +15,11 @@ import java.util.Optional;
  * <p>The file is written before segments are deleted. So after a crash the log may begin before the offset in this
  * file, but never after it. A log without this file gets one when it is opened.
  *
- * <p>One writer at a time.
+ * <p>Not thread-safe: callers must serialize writes.
  */
 final class FirstSegment {
     static final String NAME = "first.segment";
-    /** {@code RLFS}: raftlog first segment. */
+    /** The ASCII bytes {@code RLFS}, for "raftlog first segment". */
     private static final int MAGIC = 0x524C4653;
 
     private static final int VERSION = 1;

@@ -5,13 +5,15 @@ import java.nio.file.Path;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The locks of a log: one for its writer, one for its maintenance (retention and compaction). After a failed write the
- * log rejects all changes, because what is on disk is unknown until it is opened again.
+ * Guards changes to a log with two locks: one for the writer and one for maintenance (retention and compaction). After
+ * a failed write the log rejects all changes, because its on-disk state is unknown until it is reopened.
  *
  * <p>Thread-safe.
  */
 final class LogAccess {
-    /** Held during an operation at the end of the log. Maintenance rarely takes it. */
+    /**
+     * Held while the tail of the log is modified by an append, flush, truncation or roll. Maintenance rarely takes it.
+     */
     private final ReentrantLock writeLock = new ReentrantLock();
     /** Held while sealed segments are deleted or replaced. */
     private final ReentrantLock maintenanceLock = new ReentrantLock();
@@ -28,25 +30,27 @@ final class LogAccess {
         void run() throws IOException;
     }
 
-    /** Runs a change at the end of the log. After a failure the log rejects all changes. */
+    /** Runs an operation that modifies the tail of the log. If it fails, the log rejects all further changes. */
     void write(Work work) throws IOException {
         exclusively(writeLock, () -> change(work));
     }
 
     /**
-     * Runs an action while the end of the log cannot change, except through nested calls of {@link #write}. A failure
-     * of the action itself leaves the log usable.
+     * Runs an action under the write lock, so that only its own calls of {@link #write} can modify the tail of the log.
+     * A failure of the action itself leaves the log usable.
      */
     void withoutWrites(Work work) throws IOException {
         exclusively(writeLock, work);
     }
 
-    /** Runs a change of sealed segments. After a failure the log rejects all changes. */
+    /** Runs an operation that modifies sealed segments. If it fails, the log rejects all further changes. */
     void maintain(Work work) throws IOException {
         exclusively(maintenanceLock, () -> change(work));
     }
 
-    /** Waits for both locks, then runs {@code last} as the log's final change. Does nothing if the log is closed. */
+    /**
+     * Acquires both locks, marks the log as closed and runs {@code last}. Does nothing if the log is already closed.
+     */
     void close(Work last) throws IOException {
         writeLock.lock();
         maintenanceLock.lock();

@@ -9,8 +9,8 @@ import java.util.Optional;
  *
  * @param segmentBytes an append that would make the active segment larger than this starts a new one
  * @param segmentMs the active segment is sealed this long after its first record, even if it is not full
- * @param retention what may be deleted; empty: nothing is deleted for its age or size
- * @param compaction when to compact; empty: never
+ * @param retention the retention policy; empty if segments are never deleted by age or size
+ * @param compaction the compaction policy; empty if the log is not compacted
  */
 public record LogPolicy(
         int segmentBytes, long segmentMs, Optional<RetentionPolicy> retention, Optional<CompactionPolicy> compaction) {
@@ -22,14 +22,14 @@ public record LogPolicy(
     }
 
     /**
-     * The age of its first record at which the active segment is sealed. It is capped by the maximum compaction lag,
-     * because only sealed segments are compacted.
+     * Returns the age at which the active segment is rolled, measured from its first record. The age is capped by the
+     * maximum compaction lag, because only sealed segments are compacted.
      */
     public long maxSegmentAgeMs() {
         return Math.min(segmentMs, compaction.map(CompactionPolicy::maxLagMs).orElse(Long.MAX_VALUE));
     }
 
-    /** Whether the active segment should be sealed now. An empty one never is. */
+    /** Whether the active segment should be rolled now. An empty segment is never rolled. */
     public boolean shouldRoll(SegmentInfo active, long nowMs) {
         return active.nextOffset() > active.baseOffset()
                 && active.firstTimestamp() != TimeIndex.NO_TIMESTAMP
@@ -38,8 +38,8 @@ public record LogPolicy(
     }
 
     /**
-     * False for a timestamp far in the future. A segment that begins with such a timestamp is rolled at once, because
-     * it would not reach the maximum age in time.
+     * Returns false for a timestamp far in the future. A segment that begins with such a timestamp is rolled at once,
+     * because it would not reach the maximum age in time.
      */
     private boolean isPlausible(long timestamp, long nowMs) {
         return retention.map(policy -> policy.isPlausible(timestamp, nowMs)).orElse(true);

@@ -20,8 +20,8 @@ import java.util.function.Supplier;
  */
 final class LogReader {
     /**
-     * The most empty batches that one read skips, which bounds its work. Compaction merges adjacent empty batches
-     * within a segment, so long runs of them are rare.
+     * The maximum number of empty batches that a single read skips. Compaction merges adjacent empty batches within a
+     * segment, so long runs are rare.
      */
     private static final int MAX_LEADING_EMPTY_BATCHES = 10_000;
 
@@ -204,7 +204,8 @@ final class LogReader {
     }
 
     /**
-     * Repeats the read until no truncation overlapped it: bytes after a truncation point may belong to other batches.
+     * Runs a read, and retries it if the log was truncated concurrently, because the bytes that were read may then
+     * belong to different batches.
      */
     private <T> T read(Reading<T> work) throws IOException {
         while (true) {
@@ -237,7 +238,7 @@ final class LogReader {
         }
     }
 
-    /** The segment was deleted or replaced after a reader had looked it up. */
+    /** Thrown when a segment was deleted or replaced after a reader looked it up. */
     private static final class SegmentGoneException extends IOException {
         private static final long serialVersionUID = 1L;
 

@@ -43,7 +43,7 @@ final class LogRecovery {
         this.firstSegment = new FirstSegment(disk, directory);
     }
 
-    /** Opens the log's segments. After a failure none is left open. */
+    /** Opens the log's segments. If recovery fails, the segments that were already opened are closed. */
     LogView recover() throws IOException {
         disk.createDirectories(directory);
         finishSwaps();
@@ -84,7 +84,9 @@ final class LogRecovery {
         return new RecoveryReport(Optional.ofNullable(tailCut), rebuiltIndexes, removedFiles);
     }
 
-    /** Detects a missing first segment, which leaves no gap between the others. */
+    /**
+     * Throws if the first segment is missing. Unlike the loss of a later segment, this leaves no gap in the offsets.
+     */
     private void requireFirst(long expected, long found) throws CorruptLogException {
         if (found > Math.max(expected, checkpointStartOffset)) {
             throw new CorruptLogException(
@@ -165,8 +167,8 @@ final class LogRecovery {
     }
 
     /**
-     * Whether the batches from the last index entry on end exactly at the end of the file, and none has a larger
-     * timestamp than the index.
+     * Checks the index against the batches after its last entry: they must end exactly at the end of the file, and
+     * their timestamps must not exceed the largest indexed timestamp.
      */
     private static boolean indexMatchesTail(
             SegmentIndexes indexes, DiskFile file, SegmentFiles files, int size, long nextBase) throws IOException {
@@ -178,7 +180,7 @@ final class LogRecovery {
                 timesCovered &= cursor.header().maxTimestamp() <= indexes.maxTimestamp();
             }
         } catch (CorruptLogException e) {
-            // The index may be wrong. The caller scans from the first batch.
+            // The index may be corrupt, so the caller rebuilds it by scanning the whole segment.
             return false;
         }
         return timesCovered && cursor.nextOffset() == nextBase;
@@ -273,12 +275,15 @@ final class LogRecovery {
                     ? Optional.of(new DurablePrefix(indexes, bytes, durableBelow))
                     : Optional.empty();
         } catch (CorruptLogException e) {
-            // The index may be wrong. The caller scans from the first batch.
+            // The index may be corrupt, so the caller falls back to scanning the whole segment.
             return Optional.empty();
         }
     }
 
-    /** Forced data cannot be a torn tail, so a log that ends below the checkpoint is corrupt. */
+    /**
+     * Throws if the log ends below the checkpoint. Checkpointed data was forced to disk, so its loss is corruption
+     * rather than a torn write.
+     */
     private void requireDurable(SegmentFiles files, int validBytes, String reason) throws CorruptLogException {
         if (endOffset < durableBelow) {
             throw new CorruptLogException(

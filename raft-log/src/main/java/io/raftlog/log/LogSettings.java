@@ -1,7 +1,7 @@
 package io.raftlog.log;
 
 /**
- * How a partition log lays out its files.
+ * The segment size and index density of a partition log.
  *
  * <p>Immutable.
  *

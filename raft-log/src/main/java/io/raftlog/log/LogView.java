@@ -4,11 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A snapshot of a partition log: which segments a reader may use, and how far.
+ * A point-in-time view of a partition log: its segments and the number of valid bytes in the active segment.
  *
  * <p>Immutable, but the {@link Segment} objects that it refers to may change.
  *
- * @param segments in order, the last one active; never empty
+ * @param segments the segments in offset order; never empty, and the last one is the active segment
  * @param activeBytes how many bytes of the active segment are valid
  * @param endOffset offset after the last batch
  * @param truncations number of truncations before this snapshot
@@ -92,7 +92,7 @@ record LogView(List<Segment> segments, int activeBytes, long endOffset, long tru
         return new LogView(more, 0, endOffset, truncations);
     }
 
-    /** The view after a truncation: ends with this segment, of which {@code bytes} are left. */
+    /** Returns the view after a truncation, in which {@code last} is the active segment and has {@code bytes} bytes. */
     LogView truncated(Segment last, int bytes, long newEndOffset) {
         return new LogView(segments.subList(0, segments.indexOf(last) + 1), bytes, newEndOffset, truncations + 1);
     }

@@ -15,7 +15,7 @@ public final class OffsetDeletedException extends IOException {
         this.startOffset = startOffset;
     }
 
-    /** First offset of the log now. */
+    /** Returns the log start offset at the time of the failed read. */
     public long startOffset() {
         return startOffset;
     }

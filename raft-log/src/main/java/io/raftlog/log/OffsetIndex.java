@@ -8,16 +8,16 @@ import java.util.Optional;
  * The sparse offset index of a segment. An entry has the last offset of a batch and the position of its first byte. The
  * segment's first batch has no entry.
  *
- * <p>One writer, any number of readers. A reader that overlaps a truncation may get a position at which no batch begins
- * any more; {@link PartitionLog} then reads again.
+ * <p>Safe for a single writer and concurrent readers. A lookup that races with a truncation may return a stale
+ * position, in which case {@link PartitionLog} retries the read.
  */
 final class OffsetIndex {
     private static final int ENTRY_BYTES = 8;
 
     private final long baseOffset;
 
-    // Pairs of relative last offset and position. Readers must read count before table: the table that they then see
-    // has at least count entries.
+    // Each entry is a pair of relative last offset and position. Readers must read count before table, which guarantees
+    // that the table has at least count entries.
     private volatile int[] table;
     private volatile int count;
 
@@ -78,7 +78,7 @@ final class OffsetIndex {
         return low == 0 ? 0 : entries[2 * low - 1];
     }
 
-    /** Position of the last batch that has an entry and begins before {@code position}; 0 if there is none. */
+    /** Returns the position of the last indexed batch that begins before {@code position}, or 0 if there is none. */
     int lastPositionBefore(int position) {
         int low = 0;
         int high = count;
@@ -94,7 +94,7 @@ final class OffsetIndex {
         return low == 0 ? 0 : entries[2 * low - 1];
     }
 
-    /** Position of the last batch that has an entry; 0 if none has. */
+    /** Returns the position of the last indexed batch, or 0 if the index is empty. */
     int lastPosition() {
         int entries = count;
         return entries == 0 ? 0 : table[2 * entries - 1];

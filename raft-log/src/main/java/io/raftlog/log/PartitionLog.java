@@ -14,10 +14,10 @@ import java.util.function.UnaryOperator;
 /**
  * A partition's records on disk: record batches in segment files with sparse indexes.
  *
- * <p>Two threads may change it at the same time: the writer changes the end ({@link #append}, {@link #flush},
+ * <p>Two threads may modify the log concurrently: the writer modifies the tail ({@link #append}, {@link #flush},
  * {@link #truncateTo}), and maintenance changes committed segments ({@link #roll}, {@link #deleteBefore}, compaction).
- * All other methods are thread-safe. After an I/O failure in either thread, all changes fail, because what is on disk
- * is unknown until the log is opened again.
+ * All other methods are thread-safe. After an I/O failure in either thread, all changes fail, because the on-disk state
+ * is unknown until the log is reopened.
  */
 public final class PartitionLog implements Closeable {
     private final Disk disk;
@@ -75,7 +75,7 @@ public final class PartitionLog implements Closeable {
         return directory;
     }
 
-    /** What was repaired when the log was opened. */
+    /** Returns the repairs that were made when the log was opened. */
     public RecoveryReport recovery() {
         return recovery;
     }
@@ -85,7 +85,7 @@ public final class PartitionLog implements Closeable {
         return view.startOffset();
     }
 
-    /** The offset that the next batch gets. */
+    /** Returns the log end offset, which is the base offset of the next appended batch. */
     public long endOffset() {
         return view.endOffset();
     }
@@ -131,7 +131,10 @@ public final class PartitionLog implements Closeable {
                         && run.endOffset() - current.active().baseOffset() <= Integer.MAX_VALUE);
     }
 
-    /** Forces the old file before the new one is created: recovery relies on sealed segments being complete. */
+    /**
+     * Rolls the active segment. The old file is forced before the new one is created, because recovery assumes that
+     * sealed segments are complete.
+     */
     private void rollActive() throws IOException {
         LogView current = view;
         current.active().seal(disk);
@@ -143,8 +146,8 @@ public final class PartitionLog implements Closeable {
     }
 
     /**
-     * Seals the active segment and starts a new one, unless it is empty. Only sealed segments can be deleted or
-     * compacted.
+     * Seals the active segment and starts a new one, unless the active segment is empty. Only sealed segments can be
+     * deleted or compacted.
      */
     public void roll() throws IOException {
         access.write(() -> {
@@ -159,12 +162,12 @@ public final class PartitionLog implements Closeable {
         settings = new LogSettings(bytes, settings.indexIntervalBytes());
     }
 
-    /** The segments now, in order, the last one active. */
+    /** Returns the current segments in offset order. The last one is the active segment. */
     public List<SegmentInfo> segments() throws IOException {
         return reader.segments();
     }
 
-    /** Returns once everything appended is durable. */
+    /** Forces all appended batches to disk. */
     public void flush() throws IOException {
         access.write(() -> {
             if (dirty) {
@@ -193,10 +196,10 @@ public final class PartitionLog implements Closeable {
     }
 
     /**
-     * Truncates the log to {@code offset}, durably. Does nothing at or beyond the end.
+     * Durably truncates the log to {@code offset}. Does nothing if {@code offset} is at or beyond the end offset.
      *
-     * @throws IllegalArgumentException if {@code offset} lies inside a batch or below the start; nothing is truncated
-     *     then
+     * @throws IllegalArgumentException if {@code offset} lies inside a batch or below the start offset; the log is then
+     *     unchanged
      */
     public void truncateTo(long offset) throws IOException {
         access.withoutWrites(() -> {
@@ -220,7 +223,8 @@ public final class PartitionLog implements Closeable {
                     "cannot truncate to offset " + offset + ", it lies inside a batch of " + last.path());
         }
         access.write(() -> {
-            // Published before the bytes change, so that a reader that began earlier sees that it must read again.
+            // Publish the new view before modifying the files, so that concurrent readers detect the truncation and
+            // retry.
             publish(before -> before.truncated(last, position, offset));
             for (int i = current.segments().size() - 1; i > kept; i--) {
                 delete(current.segments().get(i));
@@ -250,7 +254,10 @@ public final class PartitionLog implements Closeable {
         });
     }
 
-    /** The aborted transactions with records below an offset, which is at most the last stable offset. */
+    /**
+     * Returns the aborted transactions that have records below {@code offset}, which must not exceed the last stable
+     * offset.
+     */
     public List<AbortedTransaction> abortedBelow(long offset) {
         LogView current = view;
         return current.abortedIn(current.startOffset(), offset);
@@ -309,8 +316,8 @@ public final class PartitionLog implements Closeable {
     }
 
     /**
-     * Deletes the offset and time indexes but not the transaction index. If a crash left the other two without the
-     * transaction index, aborted records would count as committed.
+     * Deletes the offset and time indexes, but keeps the transaction index. Recovery treats a missing transaction index
+     * as empty if the other two exist, so deleting it first could expose aborted records.
      */
     private void deleteIndexes(SegmentFiles files) throws IOException {
         disk.delete(files.offsetIndex());
@@ -318,9 +325,9 @@ public final class PartitionLog implements Closeable {
     }
 
     /**
-     * Finds whole batches. The first contains {@code offset}, and none reaches beyond {@code endOffset}. The result has
-     * at least one batch with records if there is one, even if it exceeds {@code maxBytes}. All batches with records
-     * are from one segment. The offsets must be committed, and the caller closes the result.
+     * Returns whole batches, starting with the batch that contains {@code offset} and ending at or before
+     * {@code endOffset}. The first non-empty batch is included even if it exceeds {@code maxBytes}. All non-empty
+     * batches come from the same segment. The range must be committed, and the caller must close the result.
      *
      * @throws OffsetDeletedException if {@code offset} lies below the start
      */
@@ -331,14 +338,16 @@ public final class PartitionLog implements Closeable {
     /**
      * Like {@link #find}, with the aborted transactions that have records among these batches.
      *
-     * @param lastStableOffset no batch reaches beyond it; every transaction that began below it has ended
+     * @param lastStableOffset the exclusive upper bound of the read; every transaction that began below it must have
+     *     ended
      */
     public CommittedBatches findCommitted(long offset, long lastStableOffset, int maxBytes) throws IOException {
         return reader.findCommitted(offset, lastStableOffset, maxBytes);
     }
 
     /**
-     * Reads exactly {@code length} bytes from the batch at {@code baseOffset} on, as one append wrote them.
+     * Reads exactly {@code length} bytes, starting with the batch at {@code baseOffset}. The bytes must have been
+     * written by a single append.
      *
      * @throws OffsetDeletedException if {@code baseOffset} lies below the start
      * @throws BatchMissingException if no batch begins there, or the segment ends too early
@@ -372,7 +381,7 @@ public final class PartitionLog implements Closeable {
         return reader.offsetForTime(timestampMs, fromOffset, endOffset);
     }
 
-    /** Makes everything durable, indexes included, and closes the files. Safe to call twice. */
+    /** Forces the log and its indexes to disk, and closes the files. Idempotent. */
     @Override
     public void close() throws IOException {
         access.close(this::closeFiles);

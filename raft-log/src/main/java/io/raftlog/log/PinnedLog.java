@@ -10,8 +10,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a log below an offset, readable until closed even if its files are deleted or replaced. Its bytes never
- * change, so reading needs no lock.
+ * A prefix of a log that stays readable until it is closed, even if its segments are deleted or replaced. Its bytes
+ * never change, so reading needs no lock.
  *
  * <p>Thread-safe.
  */
@@ -84,11 +84,12 @@ public final class PinnedLog implements Closeable {
     }
 
     /**
-     * Reads everything. Checks each batch against its CRC, and the index of aborted transactions against the markers.
+     * Scans the pinned log. Checks each batch against its CRC, and the index of aborted transactions against the
+     * markers.
      *
      * @param throttle called before each batch is read; the scan ends once it returns false
-     * @return whether everything was read
-     * @throws CorruptLogException if a batch or that index is damaged
+     * @return whether the scan completed
+     * @throws CorruptLogException if a batch or the transaction index is damaged
      */
     public boolean verify(IoThrottle throttle) throws IOException {
         for (int i = 0; i < segments.size(); i++) {

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What was repaired when a partition log was opened. Only the tail cut can have removed records: a caller that knows
- * the acknowledged end offset must compare that offset with {@link PartitionLog#endOffset}.
+ * The repairs made while opening a partition log. Only the truncation of a torn tail can remove records, so a caller
+ * that knows the acknowledged end offset must compare that offset with {@link PartitionLog#endOffset}.
  *
  * <p>Immutable.
  *
@@ -15,10 +15,10 @@ import java.util.Optional;
  */
 public record RecoveryReport(Optional<TailCut> tailCut, List<Path> rebuiltIndexes, List<Path> removedFiles) {
     /**
-     * The last segment did not end with a whole, valid batch; the invalid bytes were cut off.
+     * Describes the truncation of a torn or corrupt tail of the last segment.
      *
-     * @param position length of the file now
-     * @param bytes how many were cut off
+     * @param position the length of the file after the truncation
+     * @param bytes the number of bytes that were removed
      */
     public record TailCut(Path file, long position, long bytes, String reason) {}
 

@@ -3,20 +3,21 @@ package io.raftlog.log;
 import java.util.List;
 
 /**
- * How long a log keeps its records, and how many bytes of them. Whole segments are deleted, the oldest first. Pure: the
- * caller passes the time and the segments.
+ * Time-based and size-based retention. Whole segments are deleted, the oldest first. Pure: the caller passes the time
+ * and the segments.
  *
  * <p>Immutable.
  *
- * @param retentionMs a segment may be deleted when its largest timestamp is older; -1: no limit
- * @param retentionBytes the oldest segments may be deleted while the rest is at least this large; -1: no limit
+ * @param retentionMs a segment may be deleted once its largest timestamp is older than this; -1 for no limit
+ * @param retentionBytes the oldest segments may be deleted as long as the remaining log is at least this large; -1 for
+ *     no limit
  * @param maxAheadMs a timestamp further than this in the future is ignored, because it would block the deletion of its
  *     segment and all later ones
  */
 public record RetentionPolicy(long retentionMs, long retentionBytes, long maxAheadMs) {
     public static final long UNLIMITED = -1;
 
-    /** A policy that ignores no timestamp, however far in the future. */
+    /** Creates a policy that accepts timestamps arbitrarily far in the future. */
     public RetentionPolicy(long retentionMs, long retentionBytes) {
         this(retentionMs, retentionBytes, Long.MAX_VALUE);
     }

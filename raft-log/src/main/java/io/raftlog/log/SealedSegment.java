@@ -12,7 +12,7 @@ import java.util.List;
  * @param nextOffset offset after its last batch
  */
 public record SealedSegment(Segment segment, long nextOffset) {
-    /** Work on an open segment. */
+    /** An operation that runs while the segment's file is kept open. */
     public interface Work<T> {
         T on(Segment segment) throws IOException;
     }
@@ -26,7 +26,7 @@ public record SealedSegment(Segment segment, long nextOffset) {
         return sealed;
     }
 
-    /** Groups of adjacent segments that are together small enough for one segment. */
+    /** Partitions the segments into groups of adjacent segments, each of which fits into a single segment. */
     public static List<List<SealedSegment>> groups(List<SealedSegment> segments, int maxBytes) {
         List<List<SealedSegment>> groups = new ArrayList<>();
         List<SealedSegment> group = new ArrayList<>();

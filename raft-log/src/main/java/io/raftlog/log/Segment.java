@@ -17,8 +17,9 @@ import java.util.function.Consumer;
 /**
  * One log file with its indexes.
  *
- * <p>One writer, any number of readers. A reader first calls {@link #retain}: the file then stays open, even if deleted,
- * until the log and the last reader have released it. Readers pass the {@code limit} up to which bytes are valid.
+ * <p>Safe for a single writer and concurrent readers. A reader first calls {@link #retain}: the file then stays open,
+ * even if deleted, until the log and the last reader have released it. Readers pass the {@code limit} up to which bytes
+ * are valid.
  */
 public final class Segment {
     private static final long UNKNOWN = Long.MIN_VALUE;
@@ -75,14 +76,14 @@ public final class Segment {
         return false;
     }
 
-    /** Ends a {@link #retain}, or the log's own reference. The last call closes the file. */
+    /** Releases one reference, and closes the file if it was the last. */
     void release() throws IOException {
         if (refCount.decrementAndGet() == 0) {
             file.close();
         }
     }
 
-    // Called by the writer.
+    // The following methods are called only by the writer thread.
 
     void append(List<BatchSpan> spans, List<ByteBuffer> bytes) throws IOException {
         int position = sizeBytes;
@@ -98,18 +99,18 @@ public final class Segment {
         file.force();
     }
 
-    /** Writes the indexes, durable with the next sync of the directory. */
+    /** Writes the index files. They become durable with the next sync of the directory. */
     void saveIndexes(Disk disk) throws IOException {
         indexes.save(disk, files);
     }
 
-    /** Makes the batches durable, and the indexes with the next sync of the directory. */
+    /** Forces the log file and writes the index files, which become durable with the next sync of the directory. */
     void seal(Disk disk) throws IOException {
         file.force();
         saveIndexes(disk);
     }
 
-    /** Truncates, durably, to a position found with {@link #boundary}. */
+    /** Durably truncates the segment to a position returned by {@link #boundary}. */
     void truncateTo(int position, long offset) throws IOException {
         file.truncate(position);
         file.force();
@@ -119,7 +120,7 @@ public final class Segment {
         firstTimestamp = UNKNOWN;
     }
 
-    // Called by any thread.
+    // The following method may be called by any thread.
 
     /**
      * Writes the index entries of batches that end at or below an offset. The log must never be truncated below that
@@ -129,16 +130,16 @@ public final class Segment {
         indexes.saveBelow(offset, disk, files);
     }
 
-    // Called by readers.
+    // The following methods are called by readers.
 
-    /** See {@link TransactionIndex#overlapping}; needs no open file. */
+    /** See {@link TransactionIndex#overlapping}. The caller need not {@link #retain} the segment. */
     boolean abortedIn(long from, long to, Consumer<AbortedTransaction> found) {
         return indexes.abortedIn(from, to, found);
     }
 
     /**
-     * Position of the batch that begins at {@code offset}; the limit if {@code offset} is the end; -1 if it lies inside
-     * a batch.
+     * Returns the position of the batch that begins at {@code offset}. Returns {@code limit} if {@code offset} is the
+     * segment's end offset, and -1 if it lies inside a batch.
      */
     int boundary(long offset, int limit) throws IOException {
         return walk(offset, limit, cursor -> boundary(cursor, offset, limit));
@@ -260,7 +261,7 @@ public final class Segment {
         }
     }
 
-    /** {@link #maxTimestamp}, or the time of the last write if no record has a timestamp, as in Kafka. */
+    /** Returns {@link #maxTimestamp} or, as in Kafka, the file's modification time if no record has a timestamp. */
     long lastTimeMs(Disk disk, int limit) throws IOException {
         long largest = maxTimestamp();
         return largest >= 0 || limit == 0 ? largest : disk.lastModifiedMs(path());
@@ -286,7 +287,7 @@ public final class Segment {
         return new BatchCursor(file, path(), from, limit, BatchCursor.SCAN_WINDOW_BYTES);
     }
 
-    /** See {@link PinnedLog#verify}. There must be a batch below the limit. */
+    /** See {@link PinnedLog#verify}. The segment must have at least one batch below {@code limit}. */
     boolean verify(int limit, IoThrottle throttle) throws IOException {
         BatchCursor cursor = scanFrom(baseOffset(), limit);
         TransactionIndex markers = new TransactionIndex();

@@ -6,7 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The names of a segment's files: its base offset with twenty digits, as in Kafka.
+ * The paths of a segment's files. As in Kafka, each is named after the base offset, padded to twenty digits.
  *
  * <p>Immutable.
  */

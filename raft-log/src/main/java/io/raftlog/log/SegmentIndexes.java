@@ -17,7 +17,7 @@ import java.util.function.Consumer;
  * the offset and time indexes are written, and is deleted only with its segment. So if those two indexes exist without
  * a transaction index, the segment has no abort marker.
  *
- * <p>One writer, any number of readers.
+ * <p>Safe for a single writer and concurrent readers.
  */
 public final class SegmentIndexes {
     private final int intervalBytes;
@@ -27,7 +27,7 @@ public final class SegmentIndexes {
     private int bytesSinceEntry;
     private volatile long maxTimestamp;
     private long maxTimestampOffset;
-    /** Whether the complete files were written. Guarded by this. */
+    /** Whether {@link #save} has written the complete index files. Guarded by {@code this}. */
     private boolean saved;
     /** Whether a transaction index file may exist. Guarded by this. */
     private boolean transactionsSaved;
@@ -58,7 +58,10 @@ public final class SegmentIndexes {
         return indexes;
     }
 
-    /** Reads the files; empty if one is missing or does not fit a segment that ends before {@code nextOffset}. */
+    /**
+     * Loads the index files. Returns empty if a file is missing, or is inconsistent with the segment's size or with
+     * {@code nextOffset}.
+     */
     static Optional<SegmentIndexes> load(
             Disk disk, SegmentFiles files, long logBytes, long nextOffset, int intervalBytes, List<String> present)
             throws IOException {
@@ -129,12 +132,15 @@ public final class SegmentIndexes {
         return transactions.toBytesBelow(offset);
     }
 
-    /** Where to start the search for the batch that contains {@code offset}. */
+    /** Returns the file position from which to scan for the batch that contains {@code offset}. */
     int floorPosition(long offset) {
         return offsets.floorPosition(offset);
     }
 
-    /** A position at or before the last batch that ends within both limits. */
+    /**
+     * Returns an indexed position from which to scan for the last batch that ends within both {@code endOffset} and
+     * {@code endPosition}.
+     */
     int floorPosition(long endOffset, int endPosition) {
         return Math.min(offsets.floorPosition(endOffset), offsets.lastPositionBefore(endPosition));
     }
@@ -180,12 +186,12 @@ public final class SegmentIndexes {
         }
     }
 
-    /** Reads the rest of a segment from a position on. */
+    /** Opens a cursor over the segment, starting at the given position. */
     interface Tail {
         BatchCursor from(int position);
     }
 
-    /** Writes the files; durable with the next sync of the directory. */
+    /** Writes the index files. They become durable with the next sync of the directory. */
     synchronized void save(Disk disk, SegmentFiles files) throws IOException {
         saved = true;
         saveTransactionsBelow(Long.MAX_VALUE, disk, files);

@@ -1,7 +1,7 @@
 package io.raftlog.log;
 
 /**
- * A segment as the retention and compaction policies see it.
+ * The metadata of a segment that the retention and compaction policies need.
  *
  * <p>Immutable.
  *

@@ -21,8 +21,8 @@ import java.util.Collection;
  */
 record SegmentSwap(Disk disk, SegmentFiles target) {
     /**
-     * Renames the cleaned file to its swap name. This is the commit point: from here on, recovery completes an
-     * interrupted swap.
+     * Renames the cleaned file to its swap name. This is the commit point: after it, recovery completes an interrupted
+     * swap.
      */
     void begin() throws IOException {
         disk.rename(target.cleaned(), target.swap());
@@ -30,7 +30,7 @@ record SegmentSwap(Disk disk, SegmentFiles target) {
     }
 
     /**
-     * Completes the swap, also one that a crash interrupted.
+     * Completes the swap. Recovery also calls this method for a swap that a crash interrupted.
      *
      * @param replaced base offsets of the segments that the cleaned one replaces
      */

@@ -6,15 +6,15 @@ import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 
 /**
- * Whole record batches, usually backed by a segment file. They never change, and can be read until this is closed, even
- * if the file is deleted or replaced.
+ * Whole record batches, usually backed by a segment file. The bytes never change, and stay readable until this object
+ * is closed, even if the file is deleted or replaced.
  *
  * <p>Thread-safe.
  */
 public interface StoredBatches extends Closeable {
     StoredBatches NONE = inMemory(ByteBuffer.allocate(0));
 
-    /** @param bytes must not change any more */
+    /** Wraps a buffer, whose content the caller must not modify afterwards. */
     static StoredBatches inMemory(ByteBuffer bytes) {
         return new BatchesInMemory(bytes.asReadOnlyBuffer());
     }
@@ -24,7 +24,7 @@ public interface StoredBatches extends Closeable {
     /** Returns all bytes. Batches in a file are copied into a new buffer. */
     ByteBuffer read() throws IOException;
 
-    /** Fills {@code target} with the first bytes. */
+    /** Copies the first {@code target.remaining()} bytes of the batches into {@code target}. */
     void read(ByteBuffer target) throws IOException;
 
     /** Loads the bytes into the page cache, so that {@link #transferTo} does not wait for the disk. */

@@ -5,8 +5,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the rate at which several threads together read, write or send. Each thread first reserves its bytes and then
- * waits until the rate allows them.
+ * A rate limiter for bytes of I/O, shared by several threads. Each thread first reserves its bytes and then waits until
+ * the rate allows them.
  *
  * <p>Thread-safe.
  */
@@ -44,8 +44,8 @@ public final class Throttle implements IoThrottle {
     }
 
     /**
-     * Reserves bytes and waits until they are due; false if the thread was interrupted, which leaves its interrupt flag
-     * set.
+     * Reserves bytes and blocks until the rate allows them. Returns false if the thread was interrupted; its interrupt
+     * flag stays set.
      */
     @Override
     public boolean acquire(long bytes) {

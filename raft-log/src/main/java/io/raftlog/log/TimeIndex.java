@@ -8,8 +8,8 @@ import java.util.Optional;
  * The sparse time index of a segment. An entry has the largest timestamp seen so far and the last offset of the batch
  * with that timestamp. Timestamps and offsets both ascend.
  *
- * <p>One writer, any number of readers. A reader that overlaps a truncation may start its search beyond the record that
- * it looks for; {@link PartitionLog} then reads again.
+ * <p>Safe for a single writer and concurrent readers. A lookup that races with a truncation may return an offset that
+ * is too high, in which case {@link PartitionLog} retries the read.
  */
 final class TimeIndex {
     static final long NO_TIMESTAMP = -1;
@@ -21,7 +21,7 @@ final class TimeIndex {
 
     private final long baseOffset;
 
-    // Readers must read count before the arrays: the arrays that they then see have at least count entries.
+    // Readers must read count before the arrays, which guarantees that the arrays have at least count entries.
     private volatile long[] timestamps;
     private volatile int[] relativeOffsets;
     private volatile int count;

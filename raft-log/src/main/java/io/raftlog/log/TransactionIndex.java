@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 /**
  * The aborted transactions whose markers are in a segment, in the order of the markers.
  *
- * <p>One writer, any number of readers.
+ * <p>Safe for a single writer and concurrent readers.
  */
 final class TransactionIndex {
     static final int ENTRY_BYTES = Short.BYTES + 4 * Long.BYTES;
@@ -16,7 +16,7 @@ final class TransactionIndex {
     private static final short VERSION = 0;
     private static final AbortedTransaction[] NONE = {};
 
-    // Readers must read count before the array: the array that they then see has at least count entries.
+    // Readers must read count before the array, which guarantees that the array has at least count entries.
     private volatile AbortedTransaction[] aborted = NONE;
     private volatile int count;
 

@@ -2,7 +2,7 @@ package io.raftlog.partition;
 
 import io.raftlog.protocol.Refusal;
 
-/** Whether a partition's state accepts a batch. */
+/** The decision whether a batch may be appended to a partition. */
 sealed interface Admission {
     /** The batch may be appended at the end of the log. */
     record Accepted() implements Admission {}

@@ -8,7 +8,7 @@ public sealed interface AppendResult {
     /**
      * The batch is on disk on a majority of the replicas.
      *
-     * @param baseOffset offset of its first record; for a duplicate, the offset that it got the first time
+     * @param baseOffset offset of its first record; for a duplicate, the offset assigned to the original
      * @param logAppendTime the log append time of the batch's records; {@link RecordBatch#NO_TIMESTAMP} if they keep
      *     the producer's timestamps, or if the batch is a duplicate of one that was already committed
      */

@@ -34,7 +34,7 @@ final class AppliedCommands {
         return new AppliedCommands(PartitionState.of(checkpoint), checkpoint.applied());
     }
 
-    /** @return false if the command was applied before; nothing changed then */
+    /** Applies a command. Returns false, and changes nothing, if the entry was already applied. */
     synchronized boolean apply(EntryPosition at, PartitionLogCommand command) {
         if (isApplied(at)) {
             return false;
@@ -47,7 +47,7 @@ final class AppliedCommands {
         return true;
     }
 
-    /** Moves the position past an entry without a command. */
+    /** Advances the applied position over a Raft entry that carries no command. */
     synchronized void pass(EntryPosition at) {
         if (!isApplied(at)) {
             position = at;

@@ -5,8 +5,8 @@ import io.raftlog.record.TransactionMarker;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the Raft log stores of a record batch: enough to find its bytes, to check them, and to know its producer's
- * sequence without reading it.
+ * The metadata of a record batch that is stored in the Raft log. It suffices to locate and verify the batch's bytes,
+ * and to update the producer state without reading them.
  *
  * <p>Immutable.
  *
@@ -64,7 +64,7 @@ public record BatchMeta(
         return new BatchMeta(sizeBytes, count, crc, maxTimestamp, producerId, producerEpoch, baseSequence, part);
     }
 
-    /** This batch with base sequence 0. */
+    /** Returns a copy of this metadata with base sequence 0. */
     BatchMeta atSequenceZero() {
         return new BatchMeta(sizeBytes, count, crc, maxTimestamp, producerId, producerEpoch, 0, transaction);
     }

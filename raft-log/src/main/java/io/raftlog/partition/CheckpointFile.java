@@ -9,14 +9,14 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The current checkpoint of a replica, {@code checkpoint} in the directory of its segments.
+ * Reads and writes a replica's checkpoint file, which is stored next to its segments.
  *
- * <p>One writer at a time.
+ * <p>Not thread-safe: callers must serialize writes.
  */
 public final class CheckpointFile {
     public static final String NAME = "checkpoint";
 
-    /** {@code RLCP}: raftlog checkpoint of a partition. */
+    /** The ASCII bytes {@code RLCP}, for "raftlog checkpoint". */
     private static final int MAGIC = 0x524C4350;
 
     private final ChecksummedFile file;
@@ -28,7 +28,7 @@ public final class CheckpointFile {
     /**
      * Replaces the checkpoint, durably. The segments must already be durable up to its offset: recovery relies on that.
      *
-     * <p>After a failure the file holds this checkpoint or the one before.
+     * <p>After a failure the file holds either the new or the previous checkpoint.
      *
      * @param clusterLevel the latest cluster level that this node knows, which selects the file format
      */
@@ -38,13 +38,13 @@ public final class CheckpointFile {
 
     private static int format(PartitionCheckpoint checkpoint, int clusterLevel) {
         int needed = PartitionCheckpointCodec.formatOf(checkpoint);
-        // A node that has just started may know a stale cluster level, while its replica has applied entries of the
-        // current one.
+        // Just after startup, the node's cluster level may be stale while the replica has already applied entries that
+        // need a newer format.
         boolean levelIsOld = needed > Format.PARTITION_CHECKPOINT.at(clusterLevel);
         return levelIsOld ? needed : Format.PARTITION_CHECKPOINT.at(clusterLevel, needed);
     }
 
-    /** The content of the checkpoint file, for a seed. */
+    /** Serializes a checkpoint in the file format, to send it as part of a seed. */
     static byte[] bytesOf(PartitionCheckpoint checkpoint, int clusterLevel) {
         return ChecksummedFile.framed(
                         MAGIC, format(checkpoint, clusterLevel), PartitionCheckpointCodec.encode(checkpoint))

@@ -59,7 +59,7 @@ final class HighWatermark {
         }
     }
 
-    /** Completes once the high watermark lies above {@code wanted}. Cancel it to stop waiting. */
+    /** Returns a future that completes once the offset exceeds {@code wanted}. Cancel the future to stop waiting. */
     CompletableFuture<Void> above(long wanted) {
         var waiter = new Waiter(wanted, new CompletableFuture<>());
         synchronized (waiters) {

@@ -1,6 +1,6 @@
 package io.raftlog.partition;
 
-/** Which records a reader sees. */
+/** The isolation level of a fetch. */
 public enum Isolation {
     /** All records below the high watermark, including those of open and aborted transactions. */
     READ_UNCOMMITTED,

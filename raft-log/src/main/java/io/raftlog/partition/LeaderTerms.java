@@ -13,9 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the terms in which this replica leads. In each term a {@link PartitionLeader} handles the appends. That object
- * stops at its first failed proposal. A new one starts in the same term once a barrier entry is applied, because the
- * outcome of all earlier proposals is known then.
+ * Tracks the terms in which this replica leads. In each term a {@link PartitionLeader} handles the appends. If a
+ * proposal fails, the {@code PartitionLeader} is discarded and a barrier entry is proposed. Once the barrier is
+ * applied, the outcome of all earlier proposals is known, and a new {@code PartitionLeader} is created for the same
+ * term.
  *
  * <p>Thread-safe.
  */
@@ -29,9 +30,9 @@ final class LeaderTerms {
     private final PartitionLeader.Limits limits;
     private final Executor executor;
     private final Supplier<RaftGroupHandle> group;
-    /** Handles appends. Writes are guarded by this. */
+    /** The current handler of appends, or null. Updates are guarded by {@code this}. */
     private volatile @Nullable PartitionLeader leader;
-    /** The term in which this replica leads; 0 if it does not. Writes are guarded by this. */
+    /** The term in which this replica is the leader, or 0 if it is not. Updates are guarded by {@code this}. */
     private volatile long term;
 
     /**
@@ -66,13 +67,13 @@ final class LeaderTerms {
         return term;
     }
 
-    /** Called by the apply thread: this replica leads, and every entry of earlier terms is applied. */
+    /** Starts a leader term. Called by the apply thread once every entry of earlier terms is applied. */
     synchronized void begin(long newTerm) {
         term = newTerm;
         startLeading(newTerm);
     }
 
-    /** Called by the apply thread: a barrier of this term is applied, and so is everything proposed before it. */
+    /** Resumes accepting appends. Called by the apply thread once a barrier of this term is applied. */
     synchronized void continueAfterBarrier(long barrierTerm) {
         if (term == barrierTerm && leader == null) {
             startLeading(barrierTerm);
@@ -100,7 +101,7 @@ final class LeaderTerms {
         wakeReaders.run();
     }
 
-    /** This replica no longer leads; readers that wait here are woken to find the new leader. */
+    /** Ends the leader term, and wakes waiting readers so that they can find the new leader. */
     void end() {
         synchronized (this) {
             term = 0;

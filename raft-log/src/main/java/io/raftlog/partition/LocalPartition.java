@@ -8,7 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A partition of which this node holds a replica; see {@link PartitionReplica} for what each method promises.
+ * The operations on a partition replica hosted by this node. See {@link PartitionReplica} for the contract of each
+ * method.
  *
  * <p>Thread-safe.
  */
@@ -46,7 +47,7 @@ public interface LocalPartition {
 
     /** Replicates an entry that changes nothing. Has no effect on a follower. */
     default void appendNoOp() {
-        // The log start offset never moves back, so this changes nothing.
+        // The log start offset never decreases, so advancing it to 0 is a no-op.
         advanceLogStart(0);
     }
 
@@ -64,12 +65,12 @@ public interface LocalPartition {
     /** See {@link PartitionState#epochAt}. */
     int epochAt(long offset, int leaderEpoch);
 
-    /** The producers of which this partition has state, in the order of their latest append, oldest first. */
+    /** Returns the partition's producer states, ordered from the least to the most recent append. */
     List<PartitionCheckpoint.Producer> producers();
 
     /** The Raft term in which this replica leads; 0 if it does not. */
     int leadingEpoch();
 
-    /** The replica's status. Empty once it is closed, which the deletion of its topic can cause at any time. */
+    /** Returns the replica's status, or empty if the replica is closed. Deleting the topic can close it at any time. */
     Optional<PartitionReplica.Status> status();
 }

@@ -20,14 +20,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Retention and compaction of a replica's files. Each replica deletes and compacts by itself; the log start offset is
- * decided by the leader and replicated. Bytes that the Raft log may still read are never touched.
+ * Retention and compaction of a replica's files. Each replica deletes and compacts its own segments independently; the
+ * log start offset is decided by the leader and replicated. Records that are still referenced by the Raft log are never
+ * deleted or rewritten.
  *
  * <p>Thread-safe, but only one thread at a time may call {@link #applyRetention}, and only one {@link #compact}.
  */
 public final class LogMaintainer {
     /**
-     * How far a replica is compacted.
+     * The compaction progress of a replica.
      *
      * @param firstDirtyOffset first offset not compacted yet
      * @param touchableOffset the first offset that cannot be compacted yet: its entries are still in the Raft log or
@@ -46,13 +47,13 @@ public final class LogMaintainer {
     private final LongSupplier firstReplicatedOffset;
     private final ProducerExpiration producerExpiration;
     private volatile @Nullable LogPolicy policy;
-    /** Null until the progress was first read or written. */
+    /** The cached compaction progress; null until it is first loaded or updated. */
     private volatile @Nullable CompactionProgress progress;
     /** End offset of the latest request for compaction without delay; 0 if there was none. */
     private volatile long requestedUpTo;
     /**
-     * The end offset at which this replica, as leader, last requested a roll of the Raft log; 0 if it has not, or if
-     * the request failed.
+     * The end offset at the time of this leader's last request to roll the Raft log; 0 if there was no request or it
+     * failed.
      */
     private volatile long releasedBelow;
     /** The log to which {@link #progress} belongs; a seed may replace it. Guarded by this. */
@@ -100,8 +101,8 @@ public final class LogMaintainer {
     }
 
     /**
-     * Seals the active segment if it is due, advances the log start offset if this replica leads, and deletes segments
-     * below it.
+     * Rolls the active segment if it is due, advances the log start offset if this replica is the leader, and deletes
+     * the segments below the log start offset.
      */
     public void applyRetention(long nowMs) throws IOException {
         LogPolicy current = policy;
@@ -145,8 +146,8 @@ public final class LogMaintainer {
     }
 
     /**
-     * Deletes whole segments below the log start offset, unless the Raft log may still read them. Cheap if there are
-     * none.
+     * Deletes the segments below the log start offset that the Raft log no longer references. Returns quickly if there
+     * are none.
      */
     public void deleteBelowStart() throws IOException {
         long below = Math.min(machine.logStartOffset(), touchableOffset());
@@ -165,18 +166,17 @@ public final class LogMaintainer {
         requestedUpTo = machine.highWatermark().offset();
         log().roll();
         if (machine.leaderTerm() != 0) {
-            // Roll the Raft log on every request: in an idle topic, the entry that causes the roll also carries the
-            // commit index to the followers.
+            // Roll the Raft log on every request. In an idle topic, replicating the roll command is also what
+            // propagates the commit index to the followers.
             rollRaftLog(requestedUpTo);
         }
     }
 
     /**
-     * Makes the Raft log purge the entries of records that are due for compaction. The leader starts a new file of the
-     * Raft log, because only closed files are purged: in an idle topic the entries would otherwise stay in the open
-     * file forever.
+     * Requests a purge of the Raft entries whose records are due for compaction. The leader also rolls the Raft log,
+     * because only closed Raft log files can be purged and an idle topic would never fill the open one.
      *
-     * @return whether compaction waits for the Raft log
+     * @return whether compaction is blocked until the Raft log is purged
      */
     public boolean releaseForCompaction(long nowMs) throws IOException {
         long end = machine.lastStableOffset().offset();
@@ -194,7 +194,10 @@ public final class LogMaintainer {
         return true;
     }
 
-    /** Proposes the present log start offset again: that command starts a new file of the Raft log on every replica. */
+    /**
+     * Rolls the Raft log on every replica, by proposing an {@code AdvanceLogStart} command with the current log start
+     * offset.
+     */
     private void rollRaftLog(long highWatermark) {
         releasedBelow = highWatermark;
         advance.apply(machine.logStartOffset()).thenAccept(result -> {
@@ -204,7 +207,9 @@ public final class LogMaintainer {
         });
     }
 
-    /** What compaction would do now; empty if the topic is not compacted, or there is nothing to compact yet. */
+    /**
+     * Returns the pending compaction work, or empty if the topic is not compacted or there is nothing to compact yet.
+     */
     public Optional<CompactionPolicy.Work> compactionWork(long nowMs) throws IOException {
         return compactionWork(touchableOffset(), nowMs);
     }
@@ -219,7 +224,7 @@ public final class LogMaintainer {
                 .work(log().segments(), progress(), limit, nowMs);
     }
 
-    /** Runs one pass of compaction. {@link #compactionWork} then returns what is left. */
+    /** Runs one compaction pass. Call {@link #compactionWork} afterwards to check for remaining work. */
     public CleaningResult compact(LogCleaner cleaner, CompactionPolicy.Work work, long nowMs) throws IOException {
         CleaningResult result = cleaner.clean(log(), work.endOffset(), work.deleteRetentionMs(), nowMs);
         progress = result.progress();
@@ -257,7 +262,7 @@ public final class LogMaintainer {
     }
 
     private long touchableOffset() {
-        // Compaction must know whether a record's transaction was committed or aborted.
+        // Compaction stops at the last stable offset, because it must know the outcome of each record's transaction.
         return Math.min(machine.lastStableOffset().offset(), firstReplicatedOffset.getAsLong());
     }
 }

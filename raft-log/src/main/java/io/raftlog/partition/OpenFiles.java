@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * A replica's open files and the state restored from them, with later commands applied. Installing a seed (a copy of
- * another replica's files) replaces this whole object.
+ * A replica's open files, together with its applied state. Installing a seed (a copy of another replica's files)
+ * replaces this whole object.
  *
  * @param seeded whether the checkpoint came from another node: the local Raft log may then end before it
  */
@@ -30,7 +30,7 @@ record OpenFiles(
                 seeded);
     }
 
-    /** Opens or creates the files; first completes an interrupted replacement by a seed. */
+    /** Opens or creates the files, after completing any seed installation that a crash interrupted. */
     static OpenFiles open(Path directory, LogSettings settings, Disk disk) throws IOException {
         new SeedInstallation(disk, directory).recover();
         disk.createDirectories(directory);

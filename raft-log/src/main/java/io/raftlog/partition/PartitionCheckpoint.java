@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition's state, apart from its records, after one entry of its Raft log. State and position are always stored
+ * A snapshot of a partition's state, excluding its records, as of one Raft entry. State and position are always stored
  * together. Together with the segments up to {@code nextOffset}, a checkpoint replaces all Raft entries up to
  * {@code applied}.
  *
@@ -42,12 +42,12 @@ public record PartitionCheckpoint(
             newest = List.copyOf(newest);
         }
 
-        /** A producer whose records have no timestamp. */
+        /** Creates a producer state without a last timestamp. */
         public Producer(long id, short epoch, List<RecentBatch> newest, @Nullable LatestTransaction transaction) {
             this(id, epoch, newest, transaction, RecordBatch.NO_TIMESTAMP);
         }
 
-        /** A producer without transactions and timestamps. */
+        /** Creates a producer state without a transaction or a last timestamp. */
         public Producer(long id, short epoch, List<RecentBatch> newest) {
             this(id, epoch, newest, null);
         }

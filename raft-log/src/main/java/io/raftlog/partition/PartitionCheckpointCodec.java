@@ -28,7 +28,10 @@ import java.util.List;
 public final class PartitionCheckpointCodec {
     private static final int FORMAT_WITHOUT_TRANSACTIONS = 1;
     private static final int FORMAT_WITH_TRANSACTIONS = 2;
-    /** Flags content that has transactions. Format 1 has the term at this position, and a term is never negative. */
+    /**
+     * A leading marker for content that includes transactions. It cannot be confused with the term, with which format 1
+     * begins, because terms are never negative.
+     */
     private static final long HAS_TRANSACTIONS = -2;
 
     private static final long HAS_TIMESTAMPS = -3;
@@ -121,7 +124,11 @@ public final class PartitionCheckpointCodec {
                 + (transactions == 0 ? 0 : Long.BYTES + Integer.BYTES + transactions * TRANSACTION_BYTES);
     }
 
-    /** Throws {@link IllegalArgumentException} on bytes that {@link #encode} did not write. */
+    /**
+     * Decodes a checkpoint.
+     *
+     * @throws IllegalArgumentException if the content is malformed
+     */
     public static PartitionCheckpoint decode(ByteBuffer content) {
         ByteBuffer in = content.duplicate();
         try {
@@ -148,7 +155,7 @@ public final class PartitionCheckpointCodec {
         }
     }
 
-    /** Consumes the mark if it comes next, and returns whether it did. */
+    /** Consumes the next long if it equals {@code mark}, and returns whether it did. */
     private static boolean skip(ByteBuffer in, long mark) {
         boolean found = in.getLong(in.position()) == mark;
         if (found) {

@@ -22,21 +22,22 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's side of appending, within one term: accepts or refuses batches in the order of their arrival, assigns
- * offsets, and proposes the batches that arrive while an entry is in flight as one Raft entry (group commit). Any
- * number of batches may wait: the listeners limit the bytes in flight.
+ * Handles appends on the leader during one term. It accepts or refuses batches in the order of their arrival, assigns
+ * offsets, and proposes the batches that arrive while an entry is in flight as one Raft entry (group commit). The queue
+ * is unbounded, because the listeners limit the bytes in flight.
  *
- * <p>An instance stops at its first failed proposal: from then on the content of the Raft log is unknown, so no further
- * batch can be checked against it. {@link LeaderTerms} then proposes a barrier entry and, once that is applied, creates
- * a new instance from the applied state.
+ * <p>After a failed proposal the instance accepts no more appends, because its speculative state may no longer match
+ * the Raft log. {@link LeaderTerms} then proposes a barrier entry and, once that is applied, creates a new instance
+ * from the applied state.
  *
- * <p>Thread-safe. Nothing is proposed under its lock.
+ * <p>Thread-safe. Proposals are submitted outside the lock.
  */
 final class PartitionLeader {
     /**
      * @param maxEntryBytes largest total size of several batches in one entry; a larger batch gets an entry of its own
      * @param maxEntries largest number of entries in flight
-     * @param maxProducers largest number of producers with state; further ones are refused
+     * @param maxProducers the maximum number of producers to keep state for; batches of additional producers are
+     *     refused
      */
     record Limits(int maxEntryBytes, int maxEntries, int maxProducers) {}
 
@@ -59,7 +60,7 @@ final class PartitionLeader {
     private final UnknownProducers unknown = new UnknownProducers();
 
     private final ArrayDeque<PendingBatch> waiting = new ArrayDeque<>();
-    /** The batches that wait or are in flight, by base offset. A retry may arrive before the original is committed. */
+    /** The queued and in-flight batches by base offset, so that a retry can wait for the commit of its original. */
     private final Map<Long, PendingBatch> pending = new HashMap<>();
 
     private int waitingBytes;
@@ -72,9 +73,10 @@ final class PartitionLeader {
 
     /**
      * @param speculative a copy of the applied state, which this object now owns
-     * @param executor proposes the next entry when one is done: Ratis' callback thread must not block
+     * @param executor proposes the next entry after the previous one completes, so that Ratis' callback thread does not
+     *     block
      * @param onFailure called once, when a proposal fails
-     * @param pacer owned by this object
+     * @param pacer decides the delay between entries; must not be shared
      */
     PartitionLeader(
             long term,
@@ -151,7 +153,10 @@ final class PartitionLeader {
         return future;
     }
 
-    /** Refuses a batch, unless it is a duplicate: then the result has its original offset. */
+    /**
+     * Refuses a batch with the given refusal, unless the batch is a duplicate, in which case its original offset is
+     * returned.
+     */
     CompletableFuture<AppendResult> refuse(ByteBuffer bytes, Refusal refusal) {
         synchronized (this) {
             if (!ended
@@ -187,7 +192,7 @@ final class PartitionLeader {
         return refuseIfStillLeader(refused.refusal());
     }
 
-    /** Called under the lock. */
+    /** Decides whether to admit a batch. The caller must hold the lock. */
     private Admission decide(BatchMeta batch) {
         Admission admission = speculative.decide(unknown.resumes(batch) ? batch.atSequenceZero() : batch);
         if (admission instanceof Admission.Refused refusal && refusal.refusal().code() == ErrorCode.UNKNOWN_PRODUCER) {
@@ -212,8 +217,8 @@ final class PartitionLeader {
     }
 
     /**
-     * Refuses after confirming leadership with a majority. A deposed leader that does not know it yet lacks the
-     * producer's later batches, so it could wrongly call a batch out of sequence.
+     * Returns the refusal only after a quorum has confirmed leadership. A stale leader may lack the producer's latest
+     * batches, and would wrongly report a batch as out of sequence.
      */
     private CompletableFuture<AppendResult> refuseIfStillLeader(Refusal refusal) {
         return group.readBarrier()
@@ -225,7 +230,10 @@ final class PartitionLeader {
                                         "the leader of term " + term + " cannot confirm that it still leads")));
     }
 
-    /** Called under the lock. */
+    /**
+     * Enqueues an admitted batch, or returns the result of its original if it is a duplicate. The caller must hold the
+     * lock.
+     */
     private CompletableFuture<AppendResult> accept(
             Admission admission, BatchMeta meta, RecordBatch batch, ByteBuffer bytes) {
         return admission instanceof Admission.Duplicate duplicate
@@ -233,7 +241,7 @@ final class PartitionLeader {
                 : enqueue(meta, batch, bytes);
     }
 
-    /** Called under the lock. */
+    /** Assigns offsets to a batch and queues it for the next entry. The caller must hold the lock. */
     private CompletableFuture<AppendResult> enqueue(BatchMeta meta, RecordBatch batch, ByteBuffer bytes) {
         var accepted =
                 new PendingBatch(speculative.nextOffset(), meta, batch, bytes.slice(), new CompletableFuture<>());
@@ -323,7 +331,7 @@ final class PartitionLeader {
                 term,
                 entry.get(0).baseOffset(),
                 entry.stream().map(PendingBatch::meta).toList());
-        // Base offset and leader epoch are outside the batch's CRC: only its first bytes are rewritten.
+        // The CRC does not cover the base offset and leader epoch, so only the batch's prefix has to be rewritten.
         var data = new ArrayList<ByteBuffer>(2 * entry.size());
         for (PendingBatch batch : entry) {
             ByteBuffer prefix = batch.batch().stampedPrefix(batch.baseOffset(), (int) term);
@@ -367,7 +375,8 @@ final class PartitionLeader {
     private void fail(List<PendingBatch> entry, Throwable failure) {
         Throwable cause = Futures.cause(failure);
         boolean first = end();
-        // Only a rejection under the Raft log's lock proves that the entry was never appended.
+        // Only a ProposalRejectedException guarantees that the entry was not appended. After any other failure the
+        // outcome is unknown.
         Refusal refusal = cause instanceof ProposalRejectedException
                 ? Refusal.of(ErrorCode.NOT_LEADER, "the leader of term " + term + " was replaced")
                 : Refusal.of(

@@ -56,7 +56,7 @@ sealed interface PartitionLogCommand {
         }
     }
 
-    /** Records below {@code offset} are deleted. */
+    /** Advances the log start offset to {@code offset}, which deletes the records below it. */
     record AdvanceLogStart(long term, long offset) implements PartitionLogCommand {
         @Override
         public <R> R match(Cases<R> cases) {
@@ -64,7 +64,7 @@ sealed interface PartitionLogCommand {
         }
     }
 
-    /** Changes nothing. Once it is applied, the outcome of every earlier proposal is known. */
+    /** A no-op entry. Once it is applied, the outcome of every earlier proposal is known. */
     record Barrier(long term) implements PartitionLogCommand {
         @Override
         public <R> R match(Cases<R> cases) {

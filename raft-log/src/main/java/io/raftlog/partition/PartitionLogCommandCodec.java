@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Commands as the Raft log keeps them, big endian:
+ * Encodes the commands of a partition's Raft log, big endian:
  *
  * <pre>
  *   version 1 | kind 1 | term 8 | append:  base offset 8 | batches 4 | batch…
@@ -55,7 +55,7 @@ final class PartitionLogCommandCodec {
         return BATCH_BYTES + (batch.transaction() == null ? 0 : PART_BYTES);
     }
 
-    /** @param clusterLevel the current level, because all replicas must understand the command */
+    /** @param clusterLevel the current cluster level, which selects a format that all replicas can read */
     static ByteBuffer encode(PartitionLogCommand command, int clusterLevel) {
         byte baseVersion = (byte) Format.PARTITION_COMMAND.at(clusterLevel, VERSION);
         return command.match(new PartitionLogCommand.Cases<>() {
@@ -138,9 +138,10 @@ final class PartitionLogCommandCodec {
     }
 
     /**
-     * Throws {@link IllegalArgumentException} on bytes that {@link #encode} did not write.
+     * Decodes a command.
      *
-     * @throws io.raftlog.format.NewerCommandException if a later version wrote them
+     * @throws IllegalArgumentException if the bytes are malformed
+     * @throws io.raftlog.format.NewerCommandException if a later version of raftlog wrote them
      */
     static PartitionLogCommand decode(ByteBuffer bytes) {
         var in = bytes.duplicate();

@@ -42,14 +42,16 @@ public final class PartitionReplica implements LocalPartition {
     /**
      * @param segmentBytes size at which a new segment file is started
      * @param indexIntervalBytes bytes of log between two entries of the offset index
-     * @param maxProducers largest number of producers with state; further ones are refused
+     * @param maxProducers the maximum number of producers to keep state for; batches of additional producers are
+     *     refused
      */
     public record Settings(int segmentBytes, int indexIntervalBytes, int maxProducers) {}
 
     /**
-     * How a replica that cannot catch up through the Raft log gets the files of another node.
+     * The dependencies for seeding, in which a replica that cannot catch up from the Raft log downloads the files of
+     * another replica.
      *
-     * @param executor runs the downloads, which block: its number of threads limits how many run at a time
+     * @param executor runs the blocking downloads; its thread count limits the number of concurrent downloads
      */
     public record Seeds(SeedSource source, SeedSpace space, Executor executor) {}
 
@@ -57,10 +59,10 @@ public final class PartitionReplica implements LocalPartition {
     public interface Observer {
         Observer NONE = new Observer() {};
 
-        /** A file of the replica was forced to the disk. */
+        /** Called after a file of the replica was forced to disk, with the duration of the force. */
         default void forced(long nanos) {}
 
-        /** The replica has become the leader. */
+        /** Called when the replica has become the leader. */
         default void leads(PartitionId id) {}
     }
 
@@ -95,7 +97,7 @@ public final class PartitionReplica implements LocalPartition {
     private final PartitionStateMachine machine;
     private final LogMaintainer maintainer;
 
-    /** The log that {@link #verify} read last. */
+    /** The log that {@link #verify} last checked. */
     private volatile @Nullable PartitionLog verified;
 
     private PartitionReplica(PartitionId id, PartitionStateMachine machine) {
@@ -157,8 +159,8 @@ public final class PartitionReplica implements LocalPartition {
     }
 
     /**
-     * Appends validated record batches in this order, as one Raft entry if they fit and nothing else waits. Appends of
-     * one thread keep the order of the calls.
+     * Appends validated record batches in this order, as one Raft entry if they fit and no other batches are queued.
+     * Appends from the same thread are ordered.
      *
      * @param batches buffers that each hold exactly one batch; a buffer must not be changed until its future completes
      * @return a future for each batch; some batches may be refused and others appended
@@ -172,7 +174,10 @@ public final class PartitionReplica implements LocalPartition {
                 : leader.append(batches);
     }
 
-    /** Refuses a batch, unless it is a retry of an appended batch: then the result has its original offset. */
+    /**
+     * Refuses a batch with the given refusal, unless the batch is a duplicate, in which case its original offset is
+     * returned.
+     */
     @Override
     public CompletableFuture<AppendResult> refuse(ByteBuffer batch, Refusal refusal) {
         return asLeader(leader -> leader.refuse(batch, refusal));
@@ -224,7 +229,7 @@ public final class PartitionReplica implements LocalPartition {
     }
 
     /**
-     * Reads from this node's files, as far as the isolation allows.
+     * Reads batches from the local log, up to the high watermark or, for read-committed, the last stable offset.
      *
      * @param maxBytes the size limit, which is exceeded if the first batch alone is larger; 0 returns no batches
      */
@@ -263,8 +268,8 @@ public final class PartitionReplica implements LocalPartition {
     }
 
     /**
-     * Completes when records at {@code offset} can be read with this isolation, or when this replica stops leading; at
-     * once if the records are already readable or this replica does not lead. Cancel it to stop waiting.
+     * Returns a future that completes when the record at {@code offset} becomes readable at this isolation level, or
+     * when this replica is not the leader. Cancel the future to stop waiting.
      */
     @Override
     public CompletableFuture<Void> readable(long offset, Isolation isolation) {
@@ -286,7 +291,7 @@ public final class PartitionReplica implements LocalPartition {
         return machine.highWatermark().above(Long.MAX_VALUE);
     }
 
-    /** The high watermark, linearizable (ReadIndex). Fails if leadership cannot be confirmed. */
+    /** Returns the high watermark by a linearizable read (ReadIndex). Fails if leadership cannot be confirmed. */
     @Override
     public CompletableFuture<Long> endOffset() {
         return machine.group()
@@ -308,7 +313,7 @@ public final class PartitionReplica implements LocalPartition {
 
     /**
      * Advances the log start offset with a Raft command; records below it are no longer served. An offset beyond the
-     * high watermark is refused; one below the present start changes nothing.
+     * high watermark is refused; an offset below the current log start offset has no effect.
      *
      * @return the resulting log start offset
      */
@@ -349,7 +354,7 @@ public final class PartitionReplica implements LocalPartition {
     }
 
     /**
-     * This replica's present files, as a seed for another node. The caller closes it.
+     * Offers this replica's current files as a seed for another node. The caller must close the offer.
      *
      * @param atLeastIndex the index of a Raft entry that the seed must include
      * @throws io.raftlog.partition.seed.SeedUnavailableException if that entry is not applied here yet
@@ -448,8 +453,8 @@ public final class PartitionReplica implements LocalPartition {
     }
 
     /**
-     * Damage that was found while reading an entry for a follower. The entry is not sent, so that follower gets nothing
-     * more from this replica. Empty if no damage was found.
+     * Describes the corruption that was found while reading an entry for a follower, or is empty if none was found. The
+     * corrupt entry is never sent, so that follower cannot catch up from this replica.
      */
     public Optional<String> damage() {
         return machine.damage();

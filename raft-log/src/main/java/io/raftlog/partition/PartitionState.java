@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * speculative state is a copy that changes as soon as a command is proposed, so that the next batch is checked against
  * everything in flight.
  *
- * <p>Confined to its owner.
+ * <p>Not thread-safe.
  */
 final class PartitionState {
     /** The producers by ID, in the order of their latest append, oldest first. */
@@ -100,14 +100,13 @@ final class PartitionState {
     }
 
     /**
-     * Where a leader epoch ends, as in Kafka (KIP-101, KIP-279): at the first offset of the next epoch, or at the end
-     * of the log. A consumer keeps its position if that is not beyond the epoch's end offset, but resets its position
-     * if it gets no end offset. So every epoch up to the leader's has an end offset, even if its records were deleted
-     * or it never had any.
+     * Returns the end offset of a leader epoch, as in Kafka (KIP-101, KIP-279): the first offset of the next epoch, or
+     * the log end offset. Every epoch up to the leader's has an end offset, even if it has no records in the log,
+     * because a consumer that receives no end offset resets its position.
      *
      * @param leaderEpoch the current leader epoch, which may have no records yet
-     * @return the last epoch up to {@code epoch} that has records in the log, or {@code epoch} if there is none; empty
-     *     only if {@code epoch} is negative or later than the leader's
+     * @return the end offset, together with the largest epoch up to {@code epoch} that has records in the log (or
+     *     {@code epoch} itself if there is none); empty only if {@code epoch} is negative or above {@code leaderEpoch}
      */
     Optional<EpochEnd> endOf(int epoch, int leaderEpoch) {
         if (epoch < 0 || epoch > leaderEpoch) {
@@ -157,8 +156,8 @@ final class PartitionState {
     }
 
     /**
-     * Decides whether a marker has to end a transaction; changes nothing. A transaction without records here also gets
-     * a marker, which fences its late batches.
+     * Decides whether a marker must be appended to end a transaction, without changing the state. A transaction without
+     * records in this partition also gets a marker, which fences its late batches.
      *
      * @param number see {@link TransactionPart}
      * @return {@link Admission.Duplicate} with the offset of the latest marker if the transaction has already ended
@@ -171,7 +170,7 @@ final class PartitionState {
                 : new Admission.Duplicate(latest.markerOffset());
     }
 
-    /** The marker that ends the producer's transaction if it is appended next. */
+    /** Returns the marker that ends the producer's transaction, assuming that it is appended at the next offset. */
     TransactionMarker markerFor(long producerId, boolean committed) {
         ProducerSequence sequence = producers.get(producerId);
         LatestTransaction latest = sequence == null ? null : sequence.transaction();
@@ -280,7 +279,7 @@ final class PartitionState {
                 && nextOffset == that.nextOffset
                 && logStartOffset == that.logStartOffset
                 && epochs.equals(that.epochs)
-                // The order of the producers counts too, because checkpoints list them in this order.
+                // Producer order is part of the state, because checkpoints list the producers in this order.
                 && Map.copyOf(producers).equals(Map.copyOf(that.producers))
                 && producers.keySet().stream()
                         .toList()

@@ -59,13 +59,15 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     private volatile @Nullable String damage;
     private volatile long firstReplicatedOffset;
-    /** Data below this offset is due for deletion or compaction, even if a follower lacks it. */
+    /**
+     * The offset below which records are due for deletion or compaction, even if a follower has not replicated them.
+     */
     private volatile long obsoleteBelow;
 
     private volatile @Nullable RaftGroupHandle group;
     private volatile Runnable leading = () -> {};
 
-    /** @param seed downloads this replica's files from other nodes; null if that is not supported */
+    /** @param seed downloads this replica's files from other nodes; null to disable seeding */
     PartitionStateMachine(
             PartitionId id,
             OpenFiles files,
@@ -114,15 +116,14 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     /**
-     * Base offset of the oldest entry that the Raft log may still hold; bytes from there on may be read for followers.
+     * Returns the base offset of the oldest entry that the Raft log may still hold. Records from this offset on may
+     * still be read for replication.
      */
     long firstReplicatedOffset() {
         return firstReplicatedOffset;
     }
 
-    /**
-     * Asks the Raft log to purge the entries of the records below this offset, so that these records can be compacted.
-     */
+    /** Requests a purge of the Raft entries for the records below this offset, so that the records can be compacted. */
     void requestPurgeBelow(long offset) {
         obsoleteBelow = offset;
     }
@@ -286,7 +287,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     /**
-     * The present files, as a seed for another node.
+     * Offers the current files as a seed for another node.
      *
      * @param atLeastIndex the Raft entry that the seed must include
      */
@@ -297,7 +298,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
                 .filter(position -> position.index() >= atLeastIndex)
                 .orElseThrow(() -> new SeedUnavailableException(
                         "this replica of partition " + id + " has not applied Raft entry " + atLeastIndex + " yet"));
-        // Take the hold before copying the state, so that no later entry is purged in between.
+        // Block purging of the Raft log before copying the state, so that the entries after the seed stay available.
         RaftLogHolds.Hold hold = seedHolds.hold(reached.index());
         PartitionCheckpoint state = current.applied().checkpoint().orElseThrow();
         return new SeedOffer(
@@ -403,7 +404,9 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         void run(OpenFiles current) throws IOException;
     }
 
-    /** Runs an action that writes the files or needs them unchanged. No seed is installed meanwhile. */
+    /**
+     * Runs an action on the current files while holding the read lock, so that no seed can be installed concurrently.
+     */
     private void withFiles(FilesAction action) {
         filesLock.readLock().lock();
         try {

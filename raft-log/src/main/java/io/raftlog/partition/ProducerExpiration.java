@@ -10,10 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Expires producers that have been idle for long (Kafka's {@code producer.id.expiration.ms}). Each replica samples the
- * log's end offset over time. The leader turns the idle time into an offset with its own samples and replicates only
- * the offset, so producer state never depends on the replicas' clocks. Samples are lost in a restart: a producer may
- * then be kept longer, but never shorter.
+ * Expires producers that have been idle for too long (Kafka's {@code producer.id.expiration.ms}). Each replica samples
+ * the log's end offset over time. The leader turns the idle time into an offset with its own samples and replicates
+ * only the offset, so producer state never depends on the replicas' clocks. Samples are lost in a restart: a producer
+ * may then expire late, but never early.
  *
  * <p>Confined to one thread at a time.
  */
@@ -21,8 +21,8 @@ final class ProducerExpiration {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerExpiration.class);
     /**
      * The idle time after which producers expire when a partition has more than {@link #MANY_PRODUCERS}. It is several
-     * times as long as clients keep retrying. In such a partition most producers wrote one record and exited, as
-     * {@code raftlog produce} does.
+     * times longer than a client keeps retrying. Most producers of such a partition are short-lived, like
+     * {@code raftlog produce}.
      */
     static final Duration SHORT_IDLE_TIME = Duration.ofMinutes(15);
 

@@ -68,7 +68,10 @@ final class ProducerSequence {
                 : admission;
     }
 
-    /** Records may join the open transaction, or begin one with a higher number than the last. */
+    /**
+     * Whether a batch is allowed by the transaction state: it must belong to the open transaction if there is one, and
+     * a new transaction must have a higher number than the previous one.
+     */
     private boolean fitsTransaction(@Nullable TransactionPart part) {
         LatestTransaction latest = transaction;
         if (latest == null || part == null) {
@@ -92,7 +95,7 @@ final class ProducerSequence {
             return batch.baseSequence() == 0 ? Admission.ACCEPTED : outOfOrder(batch, 0);
         }
         if (newest.isEmpty() && batch.baseSequence() != 0) {
-            // The partition has only a marker of this producer, and no sequence.
+            // Only a transaction marker of this producer was appended so far, so its sequence is unknown.
             return unknown(batch);
         }
         RecentBatch same = find(batch);
@@ -156,7 +159,7 @@ final class ProducerSequence {
         return !isOpen() && lastOffset() < offset;
     }
 
-    /** Base offset of its newest batch, which may be a marker; -1 if there is none. */
+    /** Returns the base offset of the producer's latest batch or marker, or -1 if there is none. */
     private long lastOffset() {
         RecentBatch last = newest.peekLast();
         return Math.max(last == null ? -1 : last.baseOffset(), transaction == null ? -1 : transaction.markerOffset());

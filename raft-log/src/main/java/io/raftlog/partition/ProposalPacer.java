@@ -3,15 +3,15 @@ package io.raftlog.partition;
 import java.util.function.LongSupplier;
 
 /**
- * Decides how long a leader waits between two Raft entries.
+ * Decides how long a leader delays its next Raft entry.
  *
- * <p>Normally the leader does not wait. But if entries take several times longer than on an idle machine, partitions
- * compete for the same cores or disk: each starts its next entry at once, however small, and each entry has the same
- * fixed cost on all replicas. A leader that pauses puts more records into its next entry and leaves the machine to the
- * other partitions. The time that this saves on every entry exceeds the pause.
+ * <p>Normally there is no delay. If entries take several times longer than on an idle machine, partitions are competing
+ * for CPU or disk. Proposing immediately then produces many small entries, each with the same fixed cost on every
+ * replica. A delay batches more records into each entry and frees resources for other partitions, which saves more time
+ * than the delay costs.
  *
- * <p>Only leaders of busy partitions pause. A quiet partition would save little, since few of its records would share
- * an entry; it gains most when the busy partitions pause.
+ * <p>Only busy partitions are delayed. A quiet partition has few records to batch, and benefits from the delays of the
+ * busy ones.
  *
  * <p>Not thread-safe.
  */
@@ -33,8 +33,8 @@ final class ProposalPacer {
 
     private static final int AVERAGE_WINDOW = 8;
     /**
-     * With each entry, the recorded shortest duration grows by {@code 1 / MIN_DECAY} of itself, so that an old minimum
-     * fades when the machine or the load changes.
+     * The recorded minimum duration grows by a factor of {@code 1 + 1 / MIN_DECAY} per entry, so that it adapts when
+     * the machine or the load changes.
      */
     private static final int MIN_DECAY = 1024;
 

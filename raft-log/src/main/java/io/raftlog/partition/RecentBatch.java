@@ -1,7 +1,7 @@
 package io.raftlog.partition;
 
 /**
- * An appended batch of a producer, to recognize its retry.
+ * The sequence range and offset of a producer's appended batch, kept to detect duplicates.
  *
  * <p>Immutable.
  *

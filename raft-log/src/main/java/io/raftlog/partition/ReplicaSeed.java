@@ -42,7 +42,7 @@ final class ReplicaSeed implements Closeable {
     }
 
     /**
-     * Replaces the replica's files, which must be closed, by the complete seed and opens it.
+     * Replaces the replica's files with the downloaded seed, and opens the new files. The old files must be closed.
      *
      * @param committed committed end offset of this replica: a seed that ends before it is not installed
      */

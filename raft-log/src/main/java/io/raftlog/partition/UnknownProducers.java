@@ -4,16 +4,18 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Producers of which a leader has no state, and whose batches it has refused because they do not begin at sequence 0.
- * Either the partition has forgotten such a producer, or the batch has overtaken an earlier one. The leader can tell
- * these cases apart only when the client retries, because a Kafka client resends its oldest unacknowledged batch before
- * any later one. So a producer may resume with the earliest batch that was refused. See
- * {@code docs/design/kafka-listener.md}.
+ * Tracks the producers that the leader refused with UNKNOWN_PRODUCER because their first batch did not have sequence 0.
+ * Either the producer's state has expired, or the batch overtook an earlier one. A Kafka client retries its oldest
+ * unacknowledged batch first, so in both cases the producer can safely resume with the earliest batch that was refused.
+ * See {@code docs/design/kafka-listener.md}.
  *
  * <p>Confined to its {@link PartitionLeader}.
  */
 final class UnknownProducers {
-    /** The most producers that are tracked. Evicting the oldest is safe: it only costs that producer one more retry. */
+    /**
+     * The maximum number of tracked producers. Evicting the oldest is safe, and only costs that producer one more
+     * retry.
+     */
     private static final int MAX_PRODUCERS = 16_384;
 
     private record Earliest(short epoch, int sequence, boolean allowed) {}
@@ -46,7 +48,7 @@ final class UnknownProducers {
                         .equals(refused.get(batch.producerId()));
     }
 
-    /** Stops tracking the producer of an appended batch, because the partition now has state of it. */
+    /** Stops tracking the producer of an appended batch, because the partition now has state for that producer. */
     void appended(BatchMeta batch) {
         if (!refused.isEmpty()) {
             refused.remove(batch.producerId());

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * Passes entries from the thread that appends to the Raft log to the log's writer thread. The appending thread holds
  * the Raft log's lock and must not block; the writer thread writes all queued entries with one write and one fsync.
  *
- * <p>Only offsets keep the partition log in step with the Raft log, because the partition log stores no Raft indexes.
- * An entry that begins below the end of the partition log replaces what is there: entries that conflicted with a new
- * leader's (Raft §5.3), or bytes that reached the disk before a crash while their Raft entry did not. An entry that
- * begins beyond the end would leave a gap, which is an error.
+ * <p>The partition log stores no Raft indexes, so it is aligned with the Raft log by offsets alone. An entry that
+ * begins below the end of the partition log overwrites the existing tail. That tail holds either entries that
+ * conflicted with a new leader's (Raft §5.3), or bytes that reached the disk before a crash while their Raft entry did
+ * not. An entry that begins beyond the end would leave a gap, which is an error.
  *
  * <p>Thread-safe; {@link #flush} is called by one thread at a time.
  */
@@ -31,7 +31,7 @@ final class WriteQueue {
      */
     private static final int MAX_WRITE_BYTES = 4 << 20;
 
-    /** An entry to be written, or, without a command, a truncation of the Raft log. */
+    /** An entry to be written or, if {@code command} is null, a truncation of the Raft log at {@code index}. */
     private record Pending(long index, @Nullable AppendBatches command, List<ByteBuffer> data) {}
 
     private final PartitionLog log;
@@ -40,7 +40,10 @@ final class WriteQueue {
     private long endOffset;
     /** The Raft index of the last dequeued entry, or of the entry before the last dequeued truncation; -1 at first. */
     private long taken = -1;
-    /** Whether the next entry may overwrite bytes: after opening and after a truncation. Used by the writer thread. */
+    /**
+     * Whether the next entry may overwrite the tail of the log, which is allowed only after opening and after a
+     * truncation. Used only by the writer thread.
+     */
     private boolean mayReplace = true;
 
     WriteQueue(PartitionLog log) {
@@ -73,8 +76,7 @@ final class WriteQueue {
     /**
      * Writes and forces the entries up to {@code index}, inclusive.
      *
-     * @return the last index up to which the data of all entries, as they are in the Raft log now, is on disk; -1 if
-     *     unknown
+     * @return the highest index up to which the data of all current Raft entries is durable; -1 if unknown
      */
     long flush(long index) throws IOException {
         var group = new ArrayList<Pending>();
@@ -114,8 +116,8 @@ final class WriteQueue {
 
     /**
      * Dequeues the entries up to {@code index}. The same index can be in the queue twice, before and after a
-     * truncation. Ratis flushes what it wrote before it truncates, so a truncation is only taken if no entry is queued
-     * before it.
+     * truncation. Ratis flushes earlier writes before it truncates, so dequeuing stops at a truncation that follows a
+     * dequeued entry.
      */
     private synchronized List<Pending> takeUpTo(long index) {
         var result = new ArrayList<Pending>();

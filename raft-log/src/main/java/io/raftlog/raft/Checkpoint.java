@@ -12,8 +12,8 @@ public interface Checkpoint {
     EntryPosition applied();
 
     /**
-     * Returns once the state and everything that it refers to are durable. Entries up to {@link #applied} may then be
-     * purged from the Raft log. After a failure either this checkpoint or the previous one is on disk.
+     * Durably writes the checkpoint and all data that it refers to. Entries up to {@link #applied} may then be purged
+     * from the Raft log. After a failure either this checkpoint or the previous one is on disk.
      */
     void write() throws IOException;
 }

@@ -2,7 +2,7 @@ package io.raftlog.raft;
 
 import java.io.IOException;
 
-/** The state machine's files do not contain an entry's data as its command describes it. */
+/** Thrown when an entry's data in the state machine's files is missing or does not match the entry's command. */
 public final class DamagedEntryException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -1,12 +1,12 @@
 package io.raftlog.raft;
 
 /**
- * Extra time for an election when many groups elect at once. If a node dies, all groups that it led elect on the same
- * cores. With the timeout of a single election, candidates would compete with leaders that were just elected.
+ * Extends the election timeout when many groups hold elections at once. When a node fails, all groups that it led
+ * compete for the same CPUs, and with the normal timeout new candidates would depose leaders that were just elected.
  */
 public final class ElectionTimeoutMargin {
     private static final long PER_GROUP_MS = 15;
-    /** The margin is limited, so that groups that cannot elect a leader do not delay the others. */
+    /** Caps the margin, so that groups that cannot elect a leader do not delay the elections of other groups. */
     private static final long MAX_MS = 1_000;
 
     private ElectionTimeoutMargin() {}

@@ -8,8 +8,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Halts this node when it can no longer keep its guarantees.
  *
- * <p>Ratis itself logs a failed apply and skips the entry, and keeps a group running whose disk failed. A replica with
- * wrong state is worse than a dead one.
+ * <p>Ratis itself logs a failed apply and skips the entry, and keeps a group running whose disk failed. Halting is
+ * safer, because a replica with diverged state could serve wrong data.
  */
 @FunctionalInterface
 public interface FailStop {

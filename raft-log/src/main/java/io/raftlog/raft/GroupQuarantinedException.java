@@ -3,7 +3,10 @@ package io.raftlog.raft;
 import java.io.IOException;
 import java.util.UUID;
 
-/** The group is not opened on this node: its replica may have lost acknowledged entries, so it must not vote. */
+/**
+ * Thrown when a group is not opened on this node because its replica may have lost acknowledged entries, and so must
+ * not vote.
+ */
 public final class GroupQuarantinedException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -5,8 +5,8 @@ import java.io.UncheckedIOException;
 import java.nio.channels.ClosedChannelException;
 
 /**
- * A committed entry that the state machine cannot apply. Every replica has it and would fail again after a restart, so
- * a node that encounters one stays down instead of skipping it.
+ * Thrown when the state machine cannot apply a committed entry. The failure would recur on every replica and after
+ * every restart, so the node stays down rather than skip the entry.
  */
 public final class InapplicableEntryException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -16,7 +16,10 @@ public final class InapplicableEntryException extends RuntimeException {
         super(position + " cannot be applied: " + cause, cause);
     }
 
-    /** Wraps the failure to apply an entry, unless the failure is about this replica's files: those can be repaired. */
+    /**
+     * Wraps a failure to apply an entry. A failure caused by this replica's files is returned unchanged, because the
+     * files can be repaired.
+     */
     public static RuntimeException of(EntryPosition position, RuntimeException failure) {
         Throwable cause = failure;
         for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++) {

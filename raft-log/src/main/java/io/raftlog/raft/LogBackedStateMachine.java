@@ -5,14 +5,16 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * A state machine that stores the data of its entries in its own files, so that it is written to disk once. The Raft
- * log has only each entry's command.
+ * A state machine that stores the data of its entries in its own files, so that the data is written to disk only once.
+ * The Raft log has only each entry's command.
  *
  * <p>{@link #write} and {@link #truncate} are called in the order of the Raft log and under its lock: they must not
  * block or do I/O. {@link #flush} is called by the group's log thread.
  */
 public interface LogBackedStateMachine extends ReplicatedStateMachine {
-    /** The size of the largest data that is proposed with a command. Such an entry must fit Ratis' message limit. */
+    /**
+     * Returns the maximum size of the data of one entry. An entry of this size must fit within Ratis' message limit.
+     */
     int maxDataBytes();
 
     /**
@@ -42,8 +44,7 @@ public interface LogBackedStateMachine extends ReplicatedStateMachine {
      * Returns once the data of every entry up to {@code index}, inclusive, is on disk. During a truncation two entries
      * can have the same index; {@code index} then refers to the entry that was written first, see {@link #truncate}.
      *
-     * @return the last index up to which the data of all entries, as they are in the Raft log now, is on disk; -1 if
-     *     unknown
+     * @return the highest index up to which the data of all current Raft entries is durable; -1 if unknown
      */
     long flush(long index);
 
@@ -55,12 +56,13 @@ public interface LogBackedStateMachine extends ReplicatedStateMachine {
      */
     List<ByteBuffer> read(EntryPosition position, ByteBuffer command) throws IOException;
 
-    /** The files no longer match the Raft log: this replica should be rebuilt. May be called repeatedly. */
+    /** Called, possibly repeatedly, when the files no longer match the Raft log. The replica should then be rebuilt. */
     void damaged(String reason);
 
     /**
-     * Entries from {@code index} on, inclusive, were removed from the Raft log because they conflict with a new
-     * leader's (Raft §5.3). New entries may be written at the same indexes before the removed ones were flushed.
+     * Called when the entries from {@code index} on, inclusive, are removed from the Raft log because they conflict
+     * with a new leader's (Raft §5.3). New entries may be written at the same indexes before the removed ones were
+     * flushed.
      */
     void truncate(long index);
 }

@@ -1,6 +1,6 @@
 package io.raftlog.raft;
 
-/** A proposal was rejected before it entered the Raft log. It has had no effect and never will. */
+/** Thrown when a proposal is rejected before it enters the Raft log, which guarantees that it never takes effect. */
 public final class ProposalRejectedException extends Exception {
     private static final long serialVersionUID = 1L;
 

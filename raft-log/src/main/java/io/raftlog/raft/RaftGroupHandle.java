@@ -10,24 +10,25 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe.
  */
 public interface RaftGroupHandle {
-    /** Size of the largest command, without its data. Larger ones are rejected. */
+    /** The maximum size of a command, excluding its data. Larger commands are rejected. */
     int MAX_COMMAND_BYTES = 1536 << 10;
 
     /**
-     * Proposes an entry; only a leader's proposals can succeed. Proposals of one thread enter the Raft log in the order
-     * of the calls.
+     * Proposes an entry; only a leader's proposals can succeed. Proposals from the same thread enter the Raft log in
+     * call order.
      *
-     * <p>Completes with the result of {@link ReplicatedStateMachine#apply} on this node. If it fails with {@link
-     * ProposalRejectedException}, the entry was never appended; after any other failure the outcome is unknown.
+     * <p>Completes with the result of {@link ReplicatedStateMachine#apply} on this node. If it fails with
+     * {@link ProposalRejectedException}, the entry was never appended; after any other failure the outcome is unknown.
      *
-     * @param data stored by the state machine through {@link LogBackedStateMachine#write}, not in the Raft log; empty
-     *     for none
+     * @param data the entry's data, which the state machine stores through {@link LogBackedStateMachine#write}, not in
+     *     the Raft log; may be empty
      */
     CompletableFuture<ByteBuffer> propose(ByteBuffer command, List<ByteBuffer> data);
 
     /**
-     * Completes once a majority has confirmed that this node leads, and this node has applied everything that was
-     * committed when this was called (ReadIndex, Raft dissertation §6.4). Fails if this node does not lead.
+     * Performs a ReadIndex (Raft dissertation §6.4). The future completes once a quorum has confirmed this node's
+     * leadership and this node has applied all entries committed before the call. It fails if this node is not the
+     * leader.
      */
     CompletableFuture<Void> readBarrier();
 
@@ -43,8 +44,8 @@ public interface RaftGroupHandle {
     RaftGroupStatus status();
 
     /**
-     * The cluster's level as this node knows it, which may lag but is never too high. Commands and files are written in
-     * the {@linkplain io.raftlog.format.Format formats} of this level.
+     * Returns the cluster level known to this node, which may be stale but is never too high. Commands and files are
+     * written in the {@linkplain io.raftlog.format.Format formats} of this level.
      */
     int clusterLevel();
 }

@@ -3,11 +3,11 @@ package io.raftlog.raft;
 import java.util.List;
 
 /**
- * What this node knows about one of its Raft groups.
+ * The status of a Raft group, as seen by this node.
  *
  * <p>Immutable.
  *
- * @param leaderId 0 if unknown
+ * @param leaderId the node id of the leader; 0 if unknown
  * @param leaderReady whether this node leads and has applied an entry of its own term
  * @param followers empty if this node does not lead
  */
@@ -20,7 +20,7 @@ public record RaftGroupStatus(
         long appliedIndex,
         List<Follower> followers) {
 
-    /** Another replica, as the leader sees it. */
+    /** The replication progress of a follower, as seen by the leader. */
     public record Follower(int nodeId, long entriesBehind, long lastContactMs) {}
 
     public RaftGroupStatus {

@@ -3,7 +3,7 @@ package io.raftlog.raft;
 import java.time.Duration;
 
 /**
- * How much of a group's Raft log is kept.
+ * The checkpoint and retention settings of a Raft log.
  *
  * <p>Immutable.
  *
@@ -15,12 +15,15 @@ import java.time.Duration;
  */
 public record RaftLogPolicy(int segmentBytes, Duration checkpointInterval, long lagBytes) {
     /**
-     * The default keeps files small, because all entries are parsed at every start. An entry without its data takes a
-     * few hundred bytes, so one MiB holds a few thousand entries.
+     * The default policy. Its files are small, because all entries are parsed at startup. An entry without its data
+     * takes a few hundred bytes, so one MiB holds a few thousand entries.
      */
     public static final RaftLogPolicy DEFAULT = new RaftLogPolicy(1 << 20, Duration.ofSeconds(30), 4 << 20);
 
-    /** A file may refer to this multiple of its size in data: data takes disk space, but is not read at startup. */
+    /**
+     * The ratio of {@link #segmentDataBytes} to {@code segmentBytes}. It can be large, because entry data is not read
+     * at startup.
+     */
     private static final int DATA_PER_HEADER_BYTE = 64;
 
     public RaftLogPolicy {
@@ -31,7 +34,10 @@ public record RaftLogPolicy(int segmentBytes, Duration checkpointInterval, long 
         }
     }
 
-    /** A new file is also started once its entries refer to this much data in the state machine's files. */
+    /**
+     * Returns the amount of entry data, stored in the state machine's files, after which the Raft log rolls to a new
+     * file.
+     */
     public long segmentDataBytes() {
         return (long) DATA_PER_HEADER_BYTE * segmentBytes;
     }

@@ -1,10 +1,10 @@
 package io.raftlog.raft;
 
-/** What another node knows about a Raft group. */
+/** The result of probing another node for its replica of a Raft group. */
 public enum RemoteGroupState {
     /** The node did not respond. */
     UNREACHABLE,
-    /** The node does not know the group. */
+    /** The node has no replica of the group. */
     ABSENT,
     /** The node has a replica whose Raft log has never had an entry. */
     EMPTY,

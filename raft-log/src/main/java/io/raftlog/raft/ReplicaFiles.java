@@ -5,13 +5,13 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The files of a replica besides its Raft log. They show which entries the Raft log must have.
+ * The files of a replica's state machine, against which its Raft log is checked at startup.
  *
  * <p>Used by one thread, before the group is opened.
  */
 @FunctionalInterface
 public interface ReplicaFiles {
-    /** How thorough a check is. */
+    /** How thoroughly an entry's data is checked. */
     enum Depth {
         /** Checks that the bytes exist. */
         EXTENT,
@@ -19,13 +19,16 @@ public interface ReplicaFiles {
         CONTENT
     }
 
-    /** A directory that belongs to this replica alone and is not the Raft log's. The durable mark is stored there. */
+    /**
+     * Returns a directory that is private to this replica and separate from its Raft log. The durable mark is stored
+     * there.
+     */
     Path directory();
 
     /**
      * Compares the data of an entry after the checkpoint with its command.
      *
-     * @return what is wrong; empty if nothing is
+     * @return a description of the mismatch; empty if the data matches
      */
     default Optional<String> problemWith(EntryPosition entry, ByteBuffer command, Depth depth) {
         return Optional.empty();

@@ -1,11 +1,19 @@
 package io.raftlog.raft;
 
-/** What the cluster's metadata and this node know about a replica, apart from its own files. */
+/**
+ * Whether a replica has held entries before, according to the cluster's metadata rather than the replica's own files.
+ */
 public enum ReplicaHistory {
-    /** The replica was never open on this node. Its log is empty because it has had no entry, so its vote counts. */
+    /**
+     * The replica has never been opened on this node. It cannot have lost entries, so its vote counts although its log
+     * is empty.
+     */
     NEW,
-    /** Nothing is known. An empty directory may belong to a new replica, or to a replica that has lost its entries. */
+    /**
+     * The history is unknown. An empty directory may belong to a new replica, or to a replica that has lost its
+     * entries.
+     */
     UNKNOWN,
-    /** The replica has had entries and has voted. If its directory is empty, they were lost. */
+    /** The replica has held entries and has voted before, so an empty directory means data loss. */
     HELD_ENTRIES
 }

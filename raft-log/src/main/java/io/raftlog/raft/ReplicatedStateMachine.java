@@ -10,11 +10,11 @@ import java.util.Optional;
  * A state machine that a Raft group replicates: every replica applies the committed commands in order.
  *
  * <p>The group's apply thread calls {@link #apply}, {@link #passed}, {@link #leaderReady} and {@link #opened}; other
- * methods may be called by any thread. None may wait for the group itself. An exception from any of them is a broken
- * invariant and halts the process: skipping an entry would let replicas diverge silently.
+ * methods may be called by any thread. No method may block on the group itself. An exception from any method halts the
+ * process, because skipping an entry would let replicas diverge silently.
  */
 public interface ReplicatedStateMachine {
-    /** Size of the largest command that is proposed. Each group allocates a buffer of this size. */
+    /** Returns the maximum size of a proposed command. Each group allocates a buffer of this size. */
     default int maxCommandBytes() {
         return RaftGroupHandle.MAX_COMMAND_BYTES;
     }
@@ -28,8 +28,8 @@ public interface ReplicatedStateMachine {
     default void opened(RaftGroupHandle group) {}
 
     /**
-     * The last entry included in the state that this state machine was opened with. Entries up to there are not applied
-     * again. If the result is empty, applying starts with the first entry of the log.
+     * Returns the last entry included in the state that was restored at startup. Entries up to this one are not applied
+     * again. If empty, the log is applied from its first entry.
      */
     default Optional<EntryPosition> restored() {
         return Optional.empty();
@@ -39,7 +39,7 @@ public interface ReplicatedStateMachine {
      * Applies a committed command. Must be deterministic: no clock, randomness or configuration. After a restart the
      * commands after {@link #restored} are applied again.
      *
-     * @return the reply, which the proposer gets on the replica where it proposed
+     * @return the reply for the proposer; it is discarded on the other replicas
      */
     ByteBuffer apply(EntryPosition position, ByteBuffer command);
 
@@ -47,8 +47,9 @@ public interface ReplicatedStateMachine {
     default void passed(EntryPosition position) {}
 
     /**
-     * A snapshot of the present state, for the caller to make durable. Must be fast, because applying waits for it.
-     * Empty if nothing was applied yet, or if the state machine has no checkpoints; its Raft log is then never purged.
+     * Captures the current state as a checkpoint, which the caller then writes. Must be fast, because it blocks the
+     * apply thread. Returns empty if nothing was applied yet, or if the state machine does not support checkpoints, in
+     * which case its Raft log is never purged.
      */
     default Optional<Checkpoint> checkpoint() {
         return Optional.empty();
@@ -70,16 +71,19 @@ public interface ReplicatedStateMachine {
     }
 
     /**
-     * Whether the data of all entries before {@code commands} is due for deletion. Those entries are then not kept for
-     * a member that is down: {@link #seed seeding} that member costs no more than sending them.
+     * Whether the data of all entries before {@code commands} is due for deletion. If so, those entries are not
+     * retained for a lagging member, because {@link #seed seeding} the member costs no more than replicating them.
      *
-     * @param commands the commands of the Raft log from some entry on, oldest first; valid only during this call
+     * @param commands a suffix of the commands in the Raft log, oldest first; valid only during this call
      */
     default boolean isObsoleteBefore(Iterator<ByteBuffer> commands) {
         return false;
     }
 
-    /** The last entry that may be purged from the Raft log: {@code index}, or less if the state machine needs more. */
+    /**
+     * Returns the last index that may be purged from the Raft log: {@code index}, or a lower one if the state machine
+     * still needs the entries.
+     */
     default long purgeable(long index) {
         return index;
     }
@@ -89,7 +93,7 @@ public interface ReplicatedStateMachine {
      * another member's state, in the background and keeps running. This method is called several times a second until
      * it returns the last entry of a seed that can be {@link #installSeed installed}. Must not block.
      *
-     * @param nodeIds the group's other members; the leader, which certainly has that state, comes first
+     * @param nodeIds the group's other members; the leader comes first, because it is certain to have the state
      * @param atLeastIndex an entry that the state must include
      */
     default Optional<EntryPosition> seed(List<Integer> nodeIds, long atLeastIndex) {
@@ -97,13 +101,17 @@ public interface ReplicatedStateMachine {
     }
 
     /**
-     * Replaces the whole state by the one that {@link #seed} reported; {@link #restored} then returns its last entry.
+     * Replaces the state with the seed reported by {@link #seed}. Afterwards {@link #restored} returns the seed's last
+     * entry.
      */
     default void installSeed() {
         throw new UnsupportedOperationException("no seed");
     }
 
-    /** Whether the {@link #restored} state came from another node: this replica's Raft log may then end before it. */
+    /**
+     * Whether the {@link #restored} state is a seed from another node, in which case the local Raft log may end before
+     * that state.
+     */
     default boolean restoredFromSeed() {
         return false;
     }
@@ -116,12 +124,15 @@ public interface ReplicatedStateMachine {
         return Optional.empty();
     }
 
-    /** This node leads in {@code term} and has applied every entry of earlier terms: it may now decide and propose. */
+    /**
+     * Called when this node is the leader in {@code term} and has applied all entries of earlier terms, so it may start
+     * proposing.
+     */
     default void leaderReady(long term) {}
 
-    /** This node no longer leads, or is closing. The outcome of proposals in flight is unknown. */
+    /** Called when this node loses leadership or is closing. The outcome of in-flight proposals is unknown. */
     default void leaderLost() {}
 
-    /** The group and its Raft log are closed; no further calls follow. */
+    /** Called after the group and its Raft log are closed. This is the last callback. */
     default void closed() {}
 }

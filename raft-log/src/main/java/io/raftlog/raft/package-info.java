@@ -1,4 +1,4 @@
-/** Raft groups on Apache Ratis: the only package that imports it. */
+/** Raft groups, built on Apache Ratis. Only this package and its subpackages import Ratis. */
 @NullMarked
 package io.raftlog.raft;
 

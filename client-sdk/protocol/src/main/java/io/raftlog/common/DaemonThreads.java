@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class DaemonThreads {
     private DaemonThreads() {}
 
-    /** A thread that is not started yet. */
+    /** Creates a daemon thread without starting it. */
     public static Thread create(String name, Runnable task) {
         Thread thread = new Thread(task, name);
         thread.setDaemon(true);
@@ -25,7 +25,7 @@ public final class DaemonThreads {
         return task -> create(name, task);
     }
 
-    /** Threads named {@code name-1}, {@code name-2} and so on. */
+    /** Returns a factory that names its threads {@code name-1}, {@code name-2} and so on. */
     public static ThreadFactory numbered(String name) {
         AtomicInteger number = new AtomicInteger();
         return task -> create(name + "-" + number.incrementAndGet(), task);

@@ -12,7 +12,7 @@ import java.util.function.Function;
 public final class Futures {
     private Futures() {}
 
-    /** The original failure, without the exceptions in which futures wrap it. */
+    /** Unwraps {@link CompletionException} and {@link ExecutionException}, and returns the underlying cause. */
     public static Throwable cause(Throwable failure) {
         Throwable cause = failure;
         while ((cause instanceof CompletionException || cause instanceof ExecutionException)

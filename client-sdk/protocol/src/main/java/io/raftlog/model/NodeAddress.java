@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record NodeAddress(String host, int port) {
     /**
-     * No resolver accepts a longer name. The limit also bounds the text that a peer can make this node store and log.
+     * The maximum length of a DNS name. The limit also bounds how much text a peer can make this node store and log.
      */
     private static final int MAX_HOST_LENGTH = 255;
 
@@ -50,9 +50,9 @@ public record NodeAddress(String host, int port) {
     }
 
     /**
-     * Returns this address if a connection to it is possible.
+     * Checks that this address is a valid connection target, and returns it.
      *
-     * @throws IllegalArgumentException if no connection is possible; the message says why
+     * @throws IllegalArgumentException if the port is 0 or the host name is invalid
      */
     public NodeAddress requireDialable() {
         if (port == 0) {

@@ -3,7 +3,7 @@ package io.raftlog.model;
 import java.util.UUID;
 
 /**
- * A partition, identified by its topic's id: a topic that is deleted and created again has another one.
+ * Identifies a partition by topic id and partition number. A topic that is deleted and recreated gets a new id.
  *
  * <p>The last 32 bits of a topic id are zero, so topic id and partition number fit into one UUID. {@link #asUuid()} is
  * the id of the partition's Raft group and the name of its directory. Immutable.

@@ -4,14 +4,15 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Replaces addresses that a node dials, for tunnels and proxies. Each node may have its own routes.
+ * Overrides the addresses at which a node connects to its peers, to support tunnels and proxies. Each node may have its
+ * own routes.
  *
  * <p>Immutable.
  *
  * @param detours maps a node's known address to the address that is dialed instead
  */
 public record PeerRoutes(Map<NodeAddress, NodeAddress> detours) {
-    /** Every address is dialed as it is. */
+    /** No overrides: every address is dialed unchanged. */
     public static final PeerRoutes DIRECT = new PeerRoutes(Map.of());
 
     public PeerRoutes {
@@ -41,7 +42,7 @@ public record PeerRoutes(Map<NodeAddress, NodeAddress> detours) {
         return new PeerRoutes(detours);
     }
 
-    /** The address to dial instead of the known one. */
+    /** Returns the override for {@code known}, or {@code known} itself if there is none. */
     public NodeAddress to(NodeAddress known) {
         return detours.getOrDefault(known, known);
     }

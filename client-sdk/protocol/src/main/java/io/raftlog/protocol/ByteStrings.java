@@ -21,7 +21,7 @@ public final class ByteStrings {
                 .flip());
     }
 
-    /** @throws IllegalArgumentException if it does not have the length of a UUID */
+    /** @throws IllegalArgumentException if {@code bytes} is not 16 bytes long */
     public static UUID uuid(ByteString bytes) {
         if (bytes.size() != UUID_BYTES) {
             throw new IllegalArgumentException("an id of " + bytes.size() + " bytes, not " + UUID_BYTES);
@@ -31,8 +31,8 @@ public final class ByteStrings {
     }
 
     /**
-     * The same bytes in a buffer with an accessible array, if possible without copying them: CRCs are several times
-     * faster on arrays. The buffer must not be written to.
+     * Returns an array-backed buffer with the same content, without copying if possible. Computing a CRC is several
+     * times faster on an array. The caller must not modify the buffer.
      */
     public static ByteBuffer arrayBacked(ByteString bytes) {
         var array = new SharedArray();

@@ -11,9 +11,9 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Every reason why raftlog refuses or fails a request. The number never changes: it is on the wire, and
- * printed as {@code RL-1004}. Its first two digits are the family: 10 names and requests, 20 routing and availability,
- * 30 records and sequences, 40 node and disk, 50 the client, 60 consumer groups.
+ * The errors with which raftlog refuses or fails a request. Each error has a stable number, which is sent on the wire
+ * and printed as {@code RL-1004}. The first two digits give the category: 10 names and requests, 20 routing and
+ * availability, 30 records and sequences, 40 node and disk, 50 the client, 60 consumer groups.
  *
  * <p>Immutable.
  */
@@ -130,13 +130,13 @@ public enum ErrorCode {
     GROUP_NOT_EMPTY(6008, false, DID_NOT_HAPPEN, "The group has running members: stop them first."),
     NOTHING_TO_UNDO(6009, false, DID_NOT_HAPPEN, "No reset of the group's offsets can be undone.");
 
-    /** What a failure lets the caller conclude about the operation. */
+    /** Whether the failed operation may have taken effect. */
     public enum Outcome {
-        /** The operation was refused before it began, and never will take effect. */
+        /** The operation was refused before it began, and will never take effect. */
         DID_NOT_HAPPEN,
         /** The operation may have taken effect, or may still do so. */
         UNKNOWN,
-        /** There was no operation: a node reports its own state. */
+        /** The code is not the result of a request; a node uses it to report its own state. */
         NO_REQUEST
     }
 
@@ -160,7 +160,7 @@ public enum ErrorCode {
         return id;
     }
 
-    /** As printed: {@code RL-1004}. */
+    /** Returns the code in its printed form, such as {@code RL-1004}. */
     public String label() {
         return "RL-" + id;
     }
@@ -179,7 +179,7 @@ public enum ErrorCode {
         return meaning;
     }
 
-    /** The code with this number; empty for one that only a newer version knows. */
+    /** Returns the code with this number, or empty if this version does not know the number. */
     public static Optional<ErrorCode> ofId(int id) {
         return Optional.ofNullable(BY_ID.get(id));
     }

@@ -6,7 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The rules for names, which are Kafka's, and safe ways to show them. A topic name is limited to a few ASCII
+ * Validates names and ids by Kafka's rules, and escapes them for display. A topic name is limited to a few ASCII
  * characters. The id of a group, a member, a client or a transactional producer is any text that Kafka's protocol can
  * carry.
  */
@@ -34,7 +34,7 @@ public final class Names {
     }
 
     /**
-     * Refuses an invalid name; empty if it is valid.
+     * Returns a refusal if the name is invalid, or empty if it is valid.
      *
      * @param what the kind of name, as in "topic name"
      */
@@ -48,7 +48,7 @@ public final class Names {
     }
 
     /**
-     * Refuses an id that is too long for Kafka's protocol; empty for any other text.
+     * Returns a refusal if the id is too long for Kafka's protocol, or empty otherwise.
      *
      * @param what the kind of id, as in "group id"
      */
@@ -61,7 +61,7 @@ public final class Names {
                         "use a shorter one"));
     }
 
-    /** Any text, shortened and without control characters, for use in a message. */
+    /** Truncates the text and escapes its control characters, for use in a message. */
     public static String printable(String name) {
         String shown = name.length() <= MAX_PRINTED_LENGTH
                 ? name
@@ -69,7 +69,7 @@ public final class Names {
         return escaped(shown);
     }
 
-    /** Any text on one line, for a terminal. Control characters are written as in a shell's {@code $'..'}. */
+    /** Escapes control characters as in a shell's {@code $'..'}, so that the text prints on one line of a terminal. */
     public static String escaped(String text) {
         return CONTROL.matcher(text)
                 .replaceAll(
@@ -85,7 +85,7 @@ public final class Names {
         };
     }
 
-    /** Any text as one word of a shell, for a command that the user may copy and run. */
+    /** Quotes the text as a single shell word, for a command that the user may copy and run. */
     public static String shellWord(String text) {
         if (SHELL_WORD.matcher(text).matches()) {
             return text;

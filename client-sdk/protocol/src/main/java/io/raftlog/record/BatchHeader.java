@@ -3,12 +3,12 @@ package io.raftlog.record;
 import java.nio.ByteBuffer;
 
 /**
- * The header fields that are needed to go from batch to batch without reading the records. The CRC covers neither the
+ * The header fields that are needed to iterate over batches without reading the records. The CRC covers neither the
  * base offset nor the length.
  *
  * <p>Immutable.
  *
- * @param nextOffset the offset after the batch: where the next one begins
+ * @param nextOffset the base offset of the next batch
  * @param sizeInBytes the size of the whole batch, including this header
  * @param control whether this is a control batch, which holds a transaction marker instead of a producer's records
  */

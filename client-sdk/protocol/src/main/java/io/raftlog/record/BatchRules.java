@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.function.LongFunction;
 
 /**
- * What a topic requires of the batches of producers.
+ * The validation rules that a topic applies to produced batches.
  *
  * <p>Immutable.
  *

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * Cuts a stream into blocks, for the codecs that compress each block by itself.
+ * Splits a stream into blocks, for codecs that compress each block independently.
  *
  * <p>Confined to one thread.
  */

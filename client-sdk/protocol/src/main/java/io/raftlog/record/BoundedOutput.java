@@ -43,7 +43,7 @@ final class BoundedOutput extends OutputStream {
         return size;
     }
 
-    /** How many more bytes fit. */
+    /** Returns the number of bytes that can still be written before the limit is reached. */
     int room() {
         return maxBytes - discarded - size;
     }
@@ -59,7 +59,7 @@ final class BoundedOutput extends OutputStream {
         }
     }
 
-    /** Counts {@code bytes} that the caller has written into the array. */
+    /** Increases the size by {@code bytes}, after the caller has written them directly into the array. */
     void advance(int bytes) {
         size += bytes;
     }
@@ -109,7 +109,7 @@ final class BoundedOutput extends OutputStream {
         size += length;
     }
 
-    /** Four bytes, the lowest first. */
+    /** Writes a 32-bit integer in little-endian order. */
     void writeLittleEndian(int value) {
         reserve(4);
         for (int shift = 0; shift < 32; shift += 8) {
@@ -117,7 +117,7 @@ final class BoundedOutput extends OutputStream {
         }
     }
 
-    /** Writes a 32-bit integer. */
+    /** Writes a 32-bit integer in big-endian order. */
     void writeBigEndian(int value) {
         writeLittleEndian(Integer.reverseBytes(value));
     }

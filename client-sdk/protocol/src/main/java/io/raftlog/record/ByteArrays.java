@@ -1,7 +1,7 @@
 package io.raftlog.record;
 
 /**
- * Provides the arrays of a {@link RecordBatchBuilder}, and may reuse them.
+ * Allocates byte arrays for a {@link RecordBatchBuilder}. An implementation may pool them.
  *
  * <p>Thread-safe.
  */

@@ -1,7 +1,7 @@
 package io.raftlog.record;
 
 /**
- * How to compress records.
+ * A compression codec and its level.
  *
  * <p>Immutable.
  *

@@ -22,7 +22,7 @@ abstract class Compression {
     /** How many bytes an {@link #encoder} may reserve in its target beyond those that it writes. */
     static final int MAX_RESERVE_BYTES = 128 << 10;
 
-    /** Decompresses piece by piece. Confined to one thread. */
+    /** Decompresses its input incrementally. Confined to one thread. */
     interface Decoder extends AutoCloseable {
         /**
          * Appends the next piece, which may be empty, to {@code target}.
@@ -67,9 +67,10 @@ abstract class Compression {
     }
 
     /**
-     * A stream that appends to {@code target} what is written to it, compressed. It is complete once it is closed.
+     * Returns a stream that compresses its input and appends it to {@code target}. The output is complete only after
+     * the stream is closed.
      *
-     * @param expectedBytes about how much will be written
+     * @param expectedBytes an estimate of the uncompressed size
      */
     abstract OutputStream encoder(int level, int expectedBytes, BoundedOutput target) throws IOException;
 

@@ -57,7 +57,7 @@ public enum CompressionCodec {
         }
     }
 
-    /** In lower case, as {@link #parse} reads it. */
+    /** Returns the name in lower case, as accepted by {@link #parse}. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT);

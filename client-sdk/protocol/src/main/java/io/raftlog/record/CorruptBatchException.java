@@ -1,8 +1,8 @@
 package io.raftlog.record;
 
 /**
- * Bytes that are not a valid record batch: truncated, damaged, or encoded wrongly. The message names the value that was
- * read and the rule that it breaks.
+ * Thrown when bytes are not a valid record batch, because they are truncated, damaged, or encoded wrongly. The message
+ * names the value that was read and the rule that it breaks.
  *
  * <p>Unchecked, because iterators throw it, too. Immutable.
  */

@@ -82,7 +82,7 @@ final class FieldReader {
         return begin;
     }
 
-    /** Text of exactly {@code length} bytes; null is not allowed. */
+    /** Reads a UTF-8 string of exactly {@code length} bytes. A negative length (null) is rejected. */
     String utf8(int length) {
         if (length < 0) {
             throw new CorruptBatchException("a header at byte " + position + " has no key");

@@ -7,7 +7,7 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
-/** One gzip stream. */
+/** Compresses the records as a single gzip stream. */
 final class GzipCompression extends Compression {
     private static final int BUFFER_BYTES = 8 << 10;
 

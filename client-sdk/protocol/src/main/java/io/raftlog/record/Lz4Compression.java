@@ -13,8 +13,8 @@ import net.jpountz.xxhash.XXHash32;
 import net.jpountz.xxhash.XXHashFactory;
 
 /**
- * One LZ4 frame of independent blocks. Written with blocks of 64 KiB and without checksums, because the batch has its
- * own. Checksums of other writers are verified.
+ * Compresses the records as a single LZ4 frame of independent blocks. The encoder writes 64 KiB blocks and no
+ * checksums, because the batch has its own CRC. The decoder verifies checksums if the frame has them.
  */
 final class Lz4Compression extends Compression {
     private static final int MAGIC = 0x184D2204;

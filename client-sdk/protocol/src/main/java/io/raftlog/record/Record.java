@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable.
  */
-@SuppressWarnings("JavaLangClash") // An explicit import wins over java.lang, and this is the word of the domain.
+@SuppressWarnings("JavaLangClash") // An explicit import takes precedence over java.lang.Record, and "record" is the standard Kafka term.
 public final class Record {
     private final ByteBuffer bytes;
     private final long offset;

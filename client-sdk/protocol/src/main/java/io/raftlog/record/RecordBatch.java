@@ -8,8 +8,8 @@ import java.util.OptionalLong;
 /**
  * A view of the bytes of exactly one batch. The bytes are not copied and must not be modified.
  *
- * <p>Creating one checks only length, magic and codec. {@link #crcMatches} checks that the bytes are those that the
- * producer sent, and {@link RecordBatchValidator} that a leader may append them. Immutable.
+ * <p>Creating a view checks only length, magic and codec. Use {@link #crcMatches} to verify the checksum, and
+ * {@link RecordBatchValidator} to check that a leader may append the batch. Immutable.
  */
 public final class RecordBatch {
     public static final int HEADER_BYTES = BatchLayout.RECORDS;
@@ -46,8 +46,8 @@ public final class RecordBatch {
     }
 
     /**
-     * The batch between the buffer's position and its limit, which must contain exactly one. Checks neither CRC nor
-     * records. Does not move the position.
+     * Wraps the bytes between the buffer's position and its limit, which must be exactly one batch. Checks neither the
+     * CRC nor the records, and does not change the buffer's position.
      */
     public static RecordBatch of(ByteBuffer bytes) throws CorruptBatchException {
         ByteBuffer batch = bytes.slice();
@@ -80,7 +80,7 @@ public final class RecordBatch {
         return baseOffset() + lastOffsetDelta();
     }
 
-    /** The offset after the batch: where the next one begins. */
+    /** Returns the base offset of the next batch: the last offset plus one. */
     public long nextOffset() {
         return lastOffset() + 1;
     }
@@ -108,12 +108,12 @@ public final class RecordBatch {
         return CompressionCodec.ofKnownId(attributes() & BatchLayout.CODEC_BITS);
     }
 
-    /** Whether all records have {@link #maxTimestamp}, set by a broker, instead of their producer's timestamps. */
+    /** Whether the timestamp type is LogAppendTime, in which case {@link #maxTimestamp} applies to all records. */
     public boolean hasLogAppendTime() {
         return (attributes() & BatchLayout.LOG_APPEND_TIME_BIT) != 0;
     }
 
-    /** The timestamp that a broker gave all records; {@link #NO_TIMESTAMP} if they have their producer's. */
+    /** Returns the append time set by the broker, or {@link #NO_TIMESTAMP} if the timestamp type is CreateTime. */
     public long logAppendTime() {
         return hasLogAppendTime() ? maxTimestamp() : NO_TIMESTAMP;
     }
@@ -154,7 +154,10 @@ public final class RecordBatch {
         return bytes.getInt(BatchLayout.BASE_SEQUENCE);
     }
 
-    /** The sequence of the last record, wrapping from {@link Integer#MAX_VALUE} to 0; −1 without sequences. */
+    /**
+     * The sequence of the last record, wrapping from {@link Integer#MAX_VALUE} to 0; −1 if the batch has no sequence
+     * numbers.
+     */
     public int lastSequence() {
         int base = baseSequence();
         return base == NO_SEQUENCE ? NO_SEQUENCE : Sequences.plus(base, lastOffsetDelta());
@@ -196,8 +199,8 @@ public final class RecordBatch {
     }
 
     /**
-     * A copy of this batch in which all records have one timestamp, given by a broker. The records' own timestamps stay
-     * in place and are ignored, so that nothing has to be recompressed.
+     * Returns a copy of this batch with timestamp type LogAppendTime and the given timestamp. The timestamps in the
+     * records are left in place and ignored, so nothing has to be recompressed.
      */
     public ByteBuffer withLogAppendTime(long timestampMs) {
         ByteBuffer copy =
@@ -223,10 +226,10 @@ public final class RecordBatch {
 
     /**
      * The records, decoded one by one during the iteration. A compressed batch is decompressed when an iteration
-     * begins. Invalid bytes end it with {@link CorruptBatchException}.
+     * begins. On invalid bytes, the iterator throws {@link CorruptBatchException}.
      *
-     * @param maxDecompressedBytes the limit for decompression, which also throws {@link CorruptBatchException}: a few
-     *     bytes can expand to very many
+     * @param maxDecompressedBytes the maximum decompressed size, which guards against compression bombs; exceeding it
+     *     also throws {@link CorruptBatchException}
      */
     public Iterable<Record> records(int maxDecompressedBytes) {
         return () -> new Iterator<>() {
@@ -259,12 +262,12 @@ public final class RecordBatch {
         return bytes.duplicate();
     }
 
-    /** The bytes after the header, compressed or not, from 0 to their limit. */
+    /** Returns the bytes after the header as stored, possibly compressed, in a buffer whose position is 0. */
     ByteBuffer storedRecords() {
         return bytes.slice(HEADER_BYTES, sizeInBytes() - HEADER_BYTES);
     }
 
-    /** The bytes of the records, from 0 to their limit. */
+    /** Returns the uncompressed bytes of the records, in a buffer whose position is 0. */
     ByteBuffer uncompressedRecords(int maxDecompressedBytes) {
         ByteBuffer records = storedRecords();
         CompressionCodec codec = compression();

@@ -46,7 +46,7 @@ public final class RecordBatchBuilder {
         this(codec, maxBytes, ByteArrays.FROM_HEAP);
     }
 
-    /** Like the other constructor, with arrays that may be reused. */
+    /** Creates a builder that takes its arrays from {@code arrays}, which may pool them. */
     public RecordBatchBuilder(CompressionCodec codec, int maxBytes, ByteArrays arrays) {
         if (maxBytes < HEADER_BYTES || maxBytes > MAX_UNCOMPRESSED_BYTES) {
             throw new IllegalArgumentException(
@@ -134,8 +134,8 @@ public final class RecordBatchBuilder {
      * are −1 for a batch without a producer. If compression does not make the records smaller, they are stored
      * uncompressed.
      *
-     * <p>May be called again with another identity, without compressing again. The bytes of earlier calls do not
-     * change, because they may still be in flight. The caller must not modify them.
+     * <p>May be called again with a different producer id, epoch or sequence, without compressing again. Buffers
+     * returned by earlier calls do not change, because they may still be in flight. The caller must not modify them.
      */
     public ByteBuffer build(long producerId, short producerEpoch, int baseSequence) {
         return build(producerId, producerEpoch, baseSequence, false);
@@ -163,8 +163,8 @@ public final class RecordBatchBuilder {
     }
 
     /**
-     * Returns the array for reuse: the bytes of the first {@link #build} may change from now on. The builder cannot be
-     * used any more.
+     * Releases the builder's array for reuse, which invalidates the buffer returned by the first {@link #build}. The
+     * builder must not be used afterwards.
      */
     public void release() {
         byte[] last = bytes;

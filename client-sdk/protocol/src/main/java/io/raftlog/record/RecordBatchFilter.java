@@ -10,13 +10,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes records from a batch, for compaction. The others keep their offsets, timestamps, keys, values and headers;
- * the batch keeps its offset range, producer identity and codec. If tombstones remain, the batch gets a delete horizon
- * unless it has one: the time until which they are kept at least. As in Kafka, it is stored in place of the base
- * timestamp, and a control record counts as a tombstone.
+ * Removes records from a batch, for compaction. The retained records keep their offsets, timestamps, keys, values and
+ * headers; the batch keeps its offset range, producer identity and codec. If tombstones remain, the batch gets a delete
+ * horizon (the earliest time at which they may be removed) unless it already has one. As in Kafka, the horizon is
+ * stored in place of the base timestamp, and a control record counts as a tombstone.
  *
  * <p>A batch that its producer compressed well may outgrow {@link RecordBatch#MAX_BYTES} at the codec's default level.
- * It is then compressed as well as possible, with another codec if necessary.
+ * Such a batch is recompressed at the highest level, with another codec if necessary.
  */
 public final class RecordBatchFilter {
     /** Decides which records to keep. */

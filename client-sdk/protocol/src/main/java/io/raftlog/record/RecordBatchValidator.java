@@ -14,17 +14,19 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks every record of a batch before a leader appends it, and repairs what Kafka repairs: the largest timestamp in
- * the header, offset deltas, and the codec. The order of the checks and their errors are the same as in Kafka.
- * See {@code docs/design/write-path.md}.
+ * Checks every record of a batch before a leader appends it, and corrects the same fields as Kafka does: the largest
+ * timestamp in the header, offset deltas, and the codec. The order of the checks and their errors are the same as in
+ * Kafka. See {@code docs/design/write-path.md}.
  *
  * <p>Accepts any bytes, never changes them, and never throws. Thread-safe.
  */
 public final class RecordBatchValidator {
-    /** The most records that a refusal names. This equals librdkafka's default limit of records per batch. */
+    /**
+     * The maximum number of record errors in one refusal. This equals librdkafka's default limit of records per batch.
+     */
     public static final int MAX_RECORD_ERRORS = 10_000;
 
-    /** The smallest length field of a message of any magic. */
+    /** The smallest valid value of the length field in any message format version. */
     private static final int MIN_LENGTH = 14;
 
     /** The outcome of a check. */
@@ -35,7 +37,7 @@ public final class RecordBatchValidator {
         }
     }
 
-    /** @param batch what to append: the bytes that were checked, or a repaired copy */
+    /** @param batch the batch to append: either the original bytes or a corrected copy */
     public record Valid(ByteBuffer batch) implements Result {}
 
     public record Invalid(Refusal reason) implements Result {}
@@ -70,8 +72,8 @@ public final class RecordBatchValidator {
     }
 
     /**
-     * Checks a copy of a batch from another log. A broker may have set its timestamps, and removed some or all of its
-     * records.
+     * Validates a batch that was copied from another log. Unlike a produced batch, it may have LogAppendTime
+     * timestamps, and compaction may have removed some or all of its records.
      */
     public static Result validateCopy(ByteBuffer oneBatch) {
         ByteBuffer bytes = oneBatch.slice();
@@ -84,7 +86,9 @@ public final class RecordBatchValidator {
                 : new RecordBatchValidator(RecordBatch.of(bytes), BatchRules.upTo(RecordBatch.MAX_BYTES)).run(true);
     }
 
-    /** Whether the bytes claim to be compressed. Checking them may then take far longer than their size suggests. */
+    /**
+     * Whether the header names a compression codec. Validating such a batch may take far longer than its size suggests.
+     */
     public static boolean isCompressed(ByteBuffer oneBatch) {
         return oneBatch.remaining() >= RecordBatch.HEADER_BYTES
                 && (oneBatch.getShort(oneBatch.position() + BatchLayout.ATTRIBUTES) & BatchLayout.CODEC_BITS) != 0;
@@ -116,7 +120,7 @@ public final class RecordBatchValidator {
                         + " bytes follow it: a request carries exactly one whole batch");
     }
 
-    /** Recognizes bytes that cannot be the beginning of a batch of any magic. */
+    /** Returns a refusal if the bytes cannot be the start of a batch in any message format version, otherwise null. */
     private static @Nullable Refusal garbage(ByteBuffer bytes) {
         if (bytes.limit() >= BatchLayout.LOG_OVERHEAD && bytes.getInt(BatchLayout.LENGTH) < MIN_LENGTH) {
             return corrupt("length field " + bytes.getInt(BatchLayout.LENGTH) + ": no batch is so short");
@@ -158,7 +162,7 @@ public final class RecordBatchValidator {
         } catch (BoundedOutput.LimitExceededException e) {
             return new Invalid(tooLargeUncompressed());
         } catch (CorruptBatchException e) {
-            // The CRC is right, so the producer wrote these bytes, and sending them again cannot help.
+            // The CRC matches, so the producer encoded the batch wrongly and a retry cannot succeed.
             return new Invalid(invalid(String.valueOf(e.getMessage())));
         } catch (CodecUnavailableException e) {
             return new Invalid(new Refusal(
@@ -308,7 +312,7 @@ public final class RecordBatchValidator {
         return seal(ByteBuffer.allocate(batch.sizeInBytes()).put(batch.buffer()).flip(), attributes, largestTimestamp);
     }
 
-    /** Writes the records again, numbered from 0 and compressed for the topic. */
+    /** Re-encodes the records with offset deltas from 0, using the topic's compression. */
     private Result rewrite(CodecAndLevel target, int attributes) {
         boolean plain = target.codec() == CompressionCodec.NONE;
         // Compressors reserve room for their worst case, so the exact limit is applied to the result.

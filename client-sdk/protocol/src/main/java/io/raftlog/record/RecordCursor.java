@@ -27,7 +27,9 @@ final class RecordCursor {
     private int headersPosition;
     private int headerCount;
 
-    /** Begins before the first record. Reads {@code records} from 0 to their limit. */
+    /**
+     * Creates a cursor positioned before the first record. It reads {@code records} from index 0 to the buffer's limit.
+     */
     RecordCursor(RecordBatch batch, ByteBuffer records) {
         this.bytes = records;
         this.batch = batch;

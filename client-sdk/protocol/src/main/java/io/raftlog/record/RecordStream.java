@@ -48,12 +48,12 @@ final class RecordStream implements AutoCloseable {
         }
         recordEnd = (long) position() + recordBytes;
         fill(1 + MAX_VARINT_BYTES);
-        reader.int8(); // The attributes of a record have no meaning.
+        reader.int8(); // Record attributes are unused.
         timestampDelta = reader.varlong();
         offsetDelta = varint();
     }
 
-    /** The size of the record without its length field, as that field states it. */
+    /** Returns the value of the record's length field, which does not count the field itself. */
     int recordBytes() {
         return recordBytes;
     }
@@ -134,7 +134,7 @@ final class RecordStream implements AutoCloseable {
         return length >= 0;
     }
 
-    /** How many of the wanted bytes can be read now; at least one. */
+    /** Returns how many of the {@code wanted} bytes are available in the window, which is at least one. */
     private int available(int wanted) {
         if (atEnd()) {
             throw new CorruptBatchException("the records end within a field, at byte " + position());

@@ -11,8 +11,8 @@ public final class Sequences {
     public static final int REMEMBERED_BATCHES = 16;
 
     /**
-     * The minimum time for which a partition keeps the state of an idle producer. A batch with an unknown outcome must
-     * not be sent again after that, because the partition would accept it as the first batch of a new producer.
+     * The minimum time for which a partition keeps the state of an idle producer. A producer must not retry a batch
+     * after this time, because the partition would accept it as the first batch of a new producer.
      */
     public static final Duration REMEMBERED_FOR = Duration.ofMinutes(10);
 

@@ -7,8 +7,8 @@ import java.util.Arrays;
 import org.xerial.snappy.Snappy;
 
 /**
- * Snappy blocks in the framing of the Java library: 8 bytes of magic, two version numbers, then each block after its
- * compressed length, all big endian. A single block without framing, as some clients write it, can be read, too.
+ * Compresses the records in snappy-java's framing: 8 bytes of magic, two version numbers, then length-prefixed blocks,
+ * all big endian. The decoder also accepts a single unframed block, which some clients write.
  */
 final class SnappyCompression extends Compression {
     private static final byte[] MAGIC = {(byte) 0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0};

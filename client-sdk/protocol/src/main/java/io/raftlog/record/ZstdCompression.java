@@ -10,8 +10,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * Zstandard frames. The sender chooses the decoder's window size, up to the library's limit of 128 MiB. The window is
- * native memory, and only the part that holds decompressed data is touched.
+ * Compresses the records as Zstandard frames. The sender chooses the decoder's window size, up to the library's limit
+ * of 128 MiB. The window is native memory, and only the part that holds decompressed data is touched.
  */
 final class ZstdCompression extends Compression {
     private static final int DEFAULT_LEVEL =

@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * <p>Immutable.
  */
 final class AbortedRecords {
-    /** Maps a producer ID to its aborted transactions, each as first offset to marker offset. */
+    /** For each producer id, maps the first offset of each aborted transaction to the offset of its marker. */
     private final Map<Long, TreeMap<Long, Long>> markers = new HashMap<>();
 
     AbortedRecords(Collection<AbortedTransaction> transactions) {

@@ -3,12 +3,12 @@ package io.raftlog.log.compaction;
 import io.raftlog.log.CompactionProgress;
 
 /**
- * What one run of a {@link LogCleaner} did.
+ * The result of one {@link LogCleaner} run.
  *
  * <p>Immutable.
  *
  * @param progress how far the log is compacted now
- * @param reachedEnd whether the run got as far as requested; false if the memory for keys was full
+ * @param reachedEnd whether the run reached the requested end offset; false if the key table filled up first
  * @param removedRecords number of records removed
  * @param bytesBefore size of the segments that were read
  * @param bytesAfter size of the segments that replace them

@@ -7,8 +7,9 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 
 /**
- * The newest offset of each key, in a fixed amount of memory. It stores 128 bits of a key's SHA-256 instead of the key.
- * The chance that any two of a billion keys collide is about one in 10²¹, and no way is known to construct a collision.
+ * A fixed-size hash table that maps each key to its latest offset. It stores 128 bits of a key's SHA-256 instead of the
+ * key. The chance that any two of a billion keys collide is about one in 10²¹, and no way is known to construct a
+ * collision.
  *
  * <p>Confined to one thread.
  */
@@ -55,7 +56,10 @@ public final class KeyOffsets {
         size = 0;
     }
 
-    /** Stores a later offset of a key; false, and nothing is stored, if the key is new and the table is full. */
+    /**
+     * Records the latest offset of a key. Returns false, without storing anything, if the key is new and the table is
+     * full.
+     */
     boolean put(ByteBuffer key, long offset) {
         int at = slotOf(key);
         if (table[at + 2] == 0) {
@@ -75,7 +79,7 @@ public final class KeyOffsets {
         return table[slotOf(key) + 2] - 1;
     }
 
-    /** The slot of the key, or a free one. */
+    /** Returns the table index of the key's slot, or of the free slot where the key would be inserted. */
     private int slotOf(ByteBuffer key) {
         hash(key);
         long high = high();

@@ -19,7 +19,10 @@ import java.util.List;
 record KeyReader(KeyOffsets keys, AbortedRecords aborted, BatchReader batches) {
     private static final long ALL = -1;
 
-    /** Reads keys from an offset on until the memory is full, and returns the first offset whose key was not stored. */
+    /**
+     * Reads keys from {@code fromOffset} until the key table is full or the segments end. Returns the first offset
+     * whose key was not stored.
+     */
     long read(List<SealedSegment> segments, long fromOffset) throws IOException {
         long end = fromOffset;
         for (SealedSegment segment : segments) {

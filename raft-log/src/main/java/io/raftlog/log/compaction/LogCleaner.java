@@ -13,12 +13,12 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Compacts a log: removes each record that has a later one with the same key, and tombstones that were kept long
- * enough. The remaining records keep their offsets, order and content.
+ * Compacts a log: removes records that are superseded by a later record with the same key, and tombstones whose delete
+ * horizon has passed. The remaining records keep their offsets, order and content.
  *
- * <p>A run reads as many new keys as fit into memory, then rewrites the log up to there in ascending order and merges
- * small segments. The order makes it safe to drop a tombstone: the records that it deletes lie before it and are
- * durably gone first. Records without a key stay, and so do batches that cannot be decoded.
+ * <p>A run reads uncompacted keys until the key table is full. It then rewrites the log up to that offset in ascending
+ * order, merging small segments. The ascending order makes it safe to drop a tombstone, because the records that it
+ * deletes have already been durably removed. Records without a key and undecodable batches are retained.
  *
  * <p>Confined to one thread.
  */
@@ -35,19 +35,19 @@ public final class LogCleaner {
         this.throttle = throttle;
     }
 
-    /** How far a log is compacted, according to its files. */
+    /** Reads the log's compaction progress from disk. */
     public static CompactionProgress progressOf(PartitionLog log) throws IOException {
         CompactionProgress saved = new CompactionMark(log.disk(), log.directory()).read();
         return saved.firstDirtyOffset() > log.endOffset() ? CompactionProgress.NONE : saved;
     }
 
     /**
-     * Compacts the sealed segments below an offset, or as many as the memory for keys allows.
+     * Compacts the sealed segments below an offset, stopping early if the key table fills up.
      *
      * @param endOffset only segments that end at or below it are changed; at most the last stable offset
      * @param nowMs the current time: tombstones whose delete horizon has passed are dropped, and the retention of newly
      *     found tombstones starts now
-     * @throws CleaningStoppedException if the run ended early; segments replaced so far stay replaced
+     * @throws CleaningStoppedException if the run ended early; completed segment replacements are not rolled back
      * @throws CorruptLogException if a batch does not match its CRC: damaged batches are never rewritten
      */
     public CleaningResult clean(PartitionLog log, long endOffset, long deleteRetentionMs, long nowMs)

@@ -18,7 +18,7 @@ import java.util.Set;
 
 /**
  * The second pass of a compaction: writes the remaining records of adjacent segments to a new file, which then replaces
- * them. A single segment that loses nothing is not rewritten.
+ * them. A group of one segment is not rewritten if compaction would not change it.
  *
  * <p>Confined to one thread.
  */
@@ -32,7 +32,7 @@ final class SegmentCleaning {
     private final CompactionRule rule;
     private final BatchReader batches;
     private final WriteThrottle throttle;
-    /** The producers whose transaction is open at the end of the segments cleaned so far and still has records. */
+    /** The producers that have an open transaction with retained records at the current cleaning position. */
     private Set<Long> inTransaction = new HashSet<>();
 
     private long earliestDeleteHorizonMs = CompactionProgress.NO_TOMBSTONE;
@@ -46,7 +46,7 @@ final class SegmentCleaning {
         this.throttle = throttle;
     }
 
-    /** When the first of the tombstones that remain may be dropped. */
+    /** Returns the earliest delete horizon of the retained tombstones. */
     long earliestDeleteHorizonMs() {
         return earliestDeleteHorizonMs;
     }

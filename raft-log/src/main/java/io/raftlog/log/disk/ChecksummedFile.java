@@ -14,7 +14,7 @@ import java.util.zip.CRC32C;
  *   magic 4 | format version 2 | length of the content 4 | content | CRC-32C of all before 4
  * </pre>
  *
- * <p>After a crash it has the last content or the one before, never a mixture. One writer at a time.
+ * <p>After a crash the file has either the old or the new content. Callers must serialize writes.
  */
 public final class ChecksummedFile {
     private static final int PREFIX_BYTES = Integer.BYTES + Short.BYTES + Integer.BYTES;
@@ -60,7 +60,7 @@ public final class ChecksummedFile {
         disk.syncDirectory(directory);
     }
 
-    /** The bytes of a file with this content. */
+    /** Returns the complete file image for this content: header, content and checksum. */
     public static ByteBuffer framed(int magic, int version, ByteBuffer content) {
         ByteBuffer bytes = ByteBuffer.allocate(PREFIX_BYTES + content.remaining() + Integer.BYTES)
                 .putInt(magic)

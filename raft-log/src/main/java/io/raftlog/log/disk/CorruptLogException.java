@@ -4,7 +4,10 @@ import io.raftlog.record.CorruptBatchException;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A log file is damaged. The log is not opened, unless the damage is a torn tail that can be cut off. */
+/**
+ * Thrown when a log file is corrupt. Such a log cannot be opened, unless the damage is a torn tail that recovery can
+ * truncate.
+ */
 public final class CorruptLogException extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -28,7 +31,7 @@ public final class CorruptLogException extends IOException {
         return file;
     }
 
-    /** Position in the file up to which everything that was read is valid. */
+    /** Returns the file position at which the corruption was detected. */
     public long position() {
         return position;
     }

@@ -11,7 +11,7 @@ import java.util.List;
  * <p>Thread-safe.
  */
 public interface Disk {
-    /** Name of a file while it is being written. */
+    /** Returns the temporary path under which a file is written before it is renamed. */
     static Path temporary(Path file) {
         return file.resolveSibling(file.getFileName() + ".tmp");
     }
@@ -37,12 +37,15 @@ public interface Disk {
      */
     void delete(Path file) throws IOException;
 
-    /** When the file was last written, in milliseconds since 1970; -1 if it is gone, or this disk keeps no times. */
+    /**
+     * Returns the file's modification time in milliseconds since 1970, or -1 if the file does not exist or the
+     * implementation does not track times.
+     */
     default long lastModifiedMs(Path file) throws IOException {
         return -1;
     }
 
-    /** Sets what {@link #lastModifiedMs} returns until the next write. */
+    /** Sets the file's modification time, as returned by {@link #lastModifiedMs}. */
     default void setLastModifiedMs(Path file, long timeMs) throws IOException {}
 
     /** Returns once all earlier creations, renames and deletions in the directory are durable. */

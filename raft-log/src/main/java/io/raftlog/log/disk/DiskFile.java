@@ -25,10 +25,7 @@ public interface DiskFile extends Closeable {
     /** Reads until {@code target} is full or the file ends; returns the number of bytes read. */
     int read(ByteBuffer target, long position) throws IOException;
 
-    /**
-     * Enables zero copy for {@link #transferTo}. Call it while the file still has the name by which it was opened.
-     * Idempotent.
-     */
+    /** Enables zero copy for {@link #transferTo}. Must be called before the file is renamed or deleted. Idempotent. */
     default void prepareTransfer() throws IOException {}
 
     /** Loads bytes into the page cache, so that {@link #transferTo} does not wait for the disk. */
@@ -49,7 +46,7 @@ public interface DiskFile extends Closeable {
     }
 
     /**
-     * Returns once all written bytes and the file's length are durable. After a failure it is unknown what is on disk.
+     * Returns once all written bytes and the file's length are durable. After a failure, the on-disk state is unknown.
      */
     void force() throws IOException;
 

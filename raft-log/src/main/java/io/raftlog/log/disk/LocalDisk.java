@@ -90,7 +90,7 @@ public final class LocalDisk implements Disk {
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
-        // See LocalFile: an interrupt must not close the channel or hide a failure.
+        // Unlike a FileChannel, this channel is not closed by an interrupt, which could hide a failed sync.
         try (AsynchronousFileChannel channel = AsynchronousFileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }

@@ -3,7 +3,7 @@ package io.raftlog.log.disk;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A file has a format version that this version of raftlog does not know. */
+/** Thrown when a file was written in a newer format than this version of raftlog supports. */
 public final class NewerFormatException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -16,7 +16,7 @@ final class StagingBuffers {
 
     private StagingBuffers() {}
 
-    /** An empty buffer; a new one if all are in use. */
+    /** Returns a cleared buffer from the pool, or allocates one if the pool is empty. */
     static ByteBuffer acquire() {
         ByteBuffer idle = IDLE.poll();
         return idle == null ? ByteBuffer.allocateDirect(BUFFER_BYTES) : idle.clear();

@@ -1,4 +1,4 @@
-/** The interface to the file system below the log, and small files that are replaced as a whole. */
+/** The file system abstraction used by the log, and utilities for small files that are replaced atomically. */
 @NullMarked
 package io.raftlog.log.disk;
 

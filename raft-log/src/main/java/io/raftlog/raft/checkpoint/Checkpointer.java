@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 
 /**
- * The thread that takes the checkpoints of all groups of a node, one after the other, so that they never write at the
- * same time. It also runs the groups' other periodic checks.
+ * Takes the checkpoints of all groups of a node on a single thread, so that checkpoint writes never overlap. The thread
+ * also runs the groups' other periodic checks.
  *
  * <p>Thread-safe.
  */
@@ -43,8 +43,8 @@ public final class Checkpointer implements AutoCloseable {
     }
 
     /**
-     * A start time for a group's checkpoint interval. It differs between groups, so that groups opened together do not
-     * take their checkpoints together.
+     * Returns a per-group start time for the first checkpoint interval, so that groups opened together do not
+     * checkpoint at the same time.
      */
     public long staggered(RatisGroup group) {
         long interval = policy.checkpointInterval().toNanos();

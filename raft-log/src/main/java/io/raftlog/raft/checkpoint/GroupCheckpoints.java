@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * durable, purge the Raft log up to it, make that durable, then notify the state machine, which may delete the entries'
  * data.
  *
- * <p>If a checkpoint cannot be written, the previous one stays, and so does the Raft log after it.
+ * <p>If a checkpoint cannot be written, the previous checkpoint and all later Raft entries are kept.
  *
  * <p>Thread-safe; {@link #check} is called by one thread.
  */
@@ -42,7 +42,7 @@ public final class GroupCheckpoints {
     private long retryNanos;
 
     private volatile boolean notified;
-    /** Guarded by this. */
+    /** Guarded by {@code this}. */
     private boolean closed;
 
     GroupCheckpoints(ReplicatedStateMachine machine, RatisGroup group, RaftLogFiles files, RaftLogPolicy policy) {
@@ -54,8 +54,8 @@ public final class GroupCheckpoints {
     }
 
     /**
-     * Starts from the restored state. Throws if the Raft log begins after it: Ratis would wait for the missing entries
-     * forever.
+     * Initializes from the state machine's restored state. Throws if there is a gap between that state and the Raft
+     * log, because Ratis would wait forever for the missing entries.
      *
      * @param nowNanos start of the first interval
      */
@@ -76,7 +76,7 @@ public final class GroupCheckpoints {
         return restored;
     }
 
-    /** Continues from the last entry of a seed that has just replaced the state machine's state. */
+    /** Resets the last checkpoint to the last entry of the seed that was just installed. */
     public synchronized TermIndex seedInstalled() {
         EntryPosition position = machine.restored().orElseThrow();
         bytesSinceCheckpoint.set(0);
@@ -116,7 +116,10 @@ public final class GroupCheckpoints {
         }
     }
 
-    /** Backs off while nothing can be purged, so that a dead member causes few extra checkpoints. */
+    /**
+     * Returns the delay until the next checkpoint. The delay backs off while a pending purge is blocked, for example by
+     * a member that is down.
+     */
     private long delayNanos() {
         long interval = policy.checkpointInterval().toNanos();
         return machine.awaitsPurge()
@@ -139,7 +142,7 @@ public final class GroupCheckpoints {
         }
     }
 
-    /** Takes a last checkpoint, so that the next start has no commands to apply again. */
+    /** Takes a final checkpoint, so that the next startup has no commands to replay. */
     public synchronized void close() {
         try {
             take();

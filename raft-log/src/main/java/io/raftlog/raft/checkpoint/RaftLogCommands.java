@@ -11,8 +11,8 @@ import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates over the commands in a Raft log, oldest first. Ends at the end of the log, or where it was truncated
- * meanwhile.
+ * Iterates over the commands in a Raft log, oldest first. The iteration ends early if the log is truncated
+ * concurrently.
  *
  * <p>Confined to one thread.
  */

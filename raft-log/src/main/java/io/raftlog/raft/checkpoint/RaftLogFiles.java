@@ -58,7 +58,7 @@ final class RaftLogFiles {
                 .min();
     }
 
-    /** Makes all earlier renames and deletions durable; Ratis does not. */
+    /** Syncs the directory to make renames and deletions durable, which Ratis does not do. */
     void sync() throws IOException {
         disk.syncDirectory(directory);
     }

@@ -19,8 +19,8 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
- * Purges the Raft log of one group up to its checkpoints. Once that is durable it notifies the state machine, which may
- * then delete the entries' data.
+ * Purges the Raft log of one group up to its checkpoints. Once a purge is durable, it notifies the state machine, which
+ * may then delete the entries' data.
  *
  * <p>Confined to the thread that takes checkpoints.
  */
@@ -32,7 +32,7 @@ final class RaftLogPurge {
     private final RatisGroup group;
     private final RaftLogFiles files;
     private final RaftLogPolicy policy;
-    /** Last closed entry whose data was due for deletion at {@link #obsoleteSinceNanos}. */
+    /** The last index in a closed file whose data was already due for deletion at {@link #obsoleteSinceNanos}. */
     private long obsoleteThrough = NONE;
 
     private long obsoleteSinceNanos;
@@ -45,7 +45,7 @@ final class RaftLogPurge {
     }
 
     /**
-     * Purges what is no longer needed.
+     * Purges the closed files that neither the state machine nor a lagging member needs.
      *
      * @param checkpoint last entry included in a durable checkpoint
      * @return whether anything was purged
@@ -55,7 +55,7 @@ final class RaftLogPurge {
         RaftLog log = division.getRaftLog();
         List<PurgePlan.Segment> closed = files.closed();
         long purgeable = machine.purgeable(checkpoint);
-        // The last entry always stays: without any, the log would have no last term to compare in elections.
+        // Never purge the last entry, because elections compare its term and index.
         long neededFrom = Math.min(
                 log.getNextIndex() - 1,
                 Math.max(minCommitIndex(division), abandonedThrough(closed, purgeable, log, nowNanos) + 1));
@@ -77,19 +77,22 @@ final class RaftLogPurge {
         return true;
     }
 
-    /** Makes all purges so far durable, then passes the remaining entries to the state machine. */
+    /** Syncs the directory to make earlier purges durable, then passes the remaining commands to the state machine. */
     void notifyStateMachine() throws IOException {
         files.sync();
         machine.purged(new RaftLogCommands(group.division().getRaftLog()));
     }
 
-    /** The last entry that every member is known to have. It is still needed: the next append is checked against it. */
+    /**
+     * Returns the lowest commit index of all members. That entry must be retained for the consistency check of the next
+     * AppendEntries.
+     */
     private static long minCommitIndex(RaftServer.Division division) {
         Map<RaftPeerId, Long> committed = new HashMap<>();
         for (CommitInfoProto member : division.getCommitInfos()) {
             committed.put(RaftPeerId.valueOf(member.getServer().getId()), member.getCommitIndex());
         }
-        // A member that has not responded since the start may need every entry.
+        // A member that has not responded since startup may need every entry.
         return division.getGroup().getPeers().stream()
                 .map(RaftPeer::getId)
                 .mapToLong(member -> committed.getOrDefault(member, RaftLog.INVALID_LOG_INDEX))

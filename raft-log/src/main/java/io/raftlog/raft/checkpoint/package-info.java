@@ -1,4 +1,4 @@
-/** Checkpoints of state machines, and purging the Raft log behind them. */
+/** Takes checkpoints of state machines, and purges the Raft entries that the checkpoints include. */
 @NullMarked
 package io.raftlog.raft.checkpoint;
 

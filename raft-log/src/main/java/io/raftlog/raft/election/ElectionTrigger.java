@@ -34,12 +34,18 @@ public record ElectionTrigger(RaftServer server) {
     private static final RatisCandidate CANDIDATE = RatisCandidate.create();
     private static final ElectionTimers TIMERS = ElectionTimers.create();
 
-    /** Empty if the group is not open here or its Raft log is empty. */
+    /**
+     * Returns the position of the local replica, or empty if the group is not open on this node or its Raft log is
+     * empty.
+     */
     public Optional<ReplicaPosition> position(UUID groupId) {
         return position(RaftGroupId.valueOf(groupId));
     }
 
-    /** All open groups whose Raft log is not empty. The failure detector calls this forty times a second. */
+    /**
+     * Returns the positions of all open groups with a non-empty Raft log. The failure detector calls this forty times a
+     * second.
+     */
     public List<ReplicaPosition> positions() {
         List<ReplicaPosition> positions = new ArrayList<>();
         for (RaftGroupId id : server.getGroupIds()) {
@@ -74,12 +80,12 @@ public record ElectionTrigger(RaftServer server) {
         return CANDIDATE.startElection(division(groupId));
     }
 
-    /** Starts a pre-vote unless a leader is known; returns whether it did. */
+    /** Starts a pre-vote if no leader is known, and returns whether it was started. */
     boolean startElectionIfLeaderless(UUID groupId) throws IOException {
         return CANDIDATE.startElectionIfLeaderless(division(groupId));
     }
 
-    /** Restarts the group's own election timer, so that it does not start an election meanwhile. */
+    /** Resets the group's election timer, to keep Ratis from starting an election on its own. */
     void postponeElection(UUID groupId) {
         try {
             TIMERS.postpone(division(groupId));

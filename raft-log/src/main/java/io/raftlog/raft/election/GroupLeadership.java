@@ -7,15 +7,15 @@ import java.util.UUID;
  *
  * <p>Immutable.
  *
- * @param inRoleMs if there is no leader: how long ago this replica last changed its role, or received a vote request in
- *     a new term
+ * @param inRoleMs the time since this replica last changed its role or received a vote request in a new term; 0 if a
+ *     leader is known
  */
 record GroupLeadership(UUID group, State state, long inRoleMs) {
     enum State {
         LED,
-        /** No leader is known, and this replica is a follower with a vote. */
+        /** No leader is known, and this replica is a voting follower. */
         LEADERLESS,
-        /** No leader is known, and this replica is a candidate, or has no vote. */
+        /** No leader is known, and this replica is a candidate or a non-voter. */
         ELECTING
     }
 }

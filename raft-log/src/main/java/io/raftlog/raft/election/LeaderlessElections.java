@@ -12,15 +12,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when to start an election in a group without a leader, and how many at a time.
+ * Schedules elections in leaderless groups, and limits their concurrency.
  *
- * <p>After a start with few groups Ratis tries one quick election in each. If that fails, because of a split vote or a
- * voter that was not ready, Ratis waits for the full election timeout. That timeout exists to detect a dead leader, and
- * here there is none. So this class retries sooner, with a randomized backoff that avoids split votes (Raft §5.2). The
- * backoff grows with each attempt, since an election may be slow, or a majority may be down for long.
+ * <p>When a node starts with few groups, Ratis tries one quick election in each. If that fails, because of a split vote
+ * or a voter that was not ready, Ratis waits for the full election timeout, although there is no leader whose failure
+ * must be detected. This class retries sooner, with a randomized backoff that avoids split votes (Raft §5.2). The
+ * backoff grows with each attempt, because elections may be slow or a majority may be down.
  *
- * <p>After a start of all nodes, all groups have no leader. A thousand elections at once would all time out, and be
- * repeated forever, so their concurrency is limited.
+ * <p>After a restart of the whole cluster, every group is leaderless. A thousand concurrent elections would all time
+ * out and be retried forever, hence the concurrency limit.
  *
  * <p>Pure: the caller passes all input. Confined to one thread.
  */
@@ -29,9 +29,15 @@ public final class LeaderlessElections {
     private static final long MAX_BACKOFF_MS = 500;
     /** Limits how often the backoff doubles, so the largest backoff is 3 to 8 s. */
     private static final int MAX_DOUBLINGS = 4;
-    /** This many concurrent elections per node finish before their timeout, even if three nodes share two cores. */
+    /**
+     * The maximum number of concurrent elections per node. It is low enough for them to finish before their timeout
+     * even if three nodes share two cores.
+     */
     public static final int MAX_CONCURRENT_ELECTIONS = 16;
-    /** An election that takes longer may lack a majority, so it no longer counts towards the concurrency limit. */
+    /**
+     * The time after which an election stops counting towards the concurrency limit, because its group probably lacks a
+     * quorum.
+     */
     private static final long SLOT_TIMEOUT_MS = 2_000;
     /** The delay before the first attempt after a group is opened. By then Ratis has made its own first attempt. */
     private static final long START_DELAY_MS = 500;
@@ -81,7 +87,7 @@ public final class LeaderlessElections {
 
     /**
      * @param start the groups in which to start an election now
-     * @param postpone the groups that must not start one by themselves yet
+     * @param postpone the groups whose election timer must be reset
      */
     record Decision(List<UUID> start, List<UUID> postpone) {}
 
@@ -92,7 +98,7 @@ public final class LeaderlessElections {
 
     /**
      * Makes this node start the first election of a new group, because it is the intended leader: any other winner
-     * would only have to transfer leadership to it. Call this once the group is open here.
+     * would have to transfer leadership to it. The group must already be open on this node.
      */
     void leadFirst(UUID group, int members) {
         Attempts attempt = new Attempts();
@@ -107,8 +113,8 @@ public final class LeaderlessElections {
     }
 
     /**
-     * Delays this node's first election in a new group whose intended leader is another running node. Call this once
-     * the group is open here.
+     * Delays this node's first election in a new group whose intended leader is another running node. The group must
+     * already be open on this node.
      */
     void yieldFirst(UUID group) {
         Attempts attempt = firstAttempt();

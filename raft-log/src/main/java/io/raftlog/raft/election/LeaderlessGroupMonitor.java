@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts elections in groups without a leader, when {@link LeaderlessElections} says so.
+ * Polls for leaderless groups, and starts the elections that {@link LeaderlessElections} schedules.
  *
  * <p>Thread-safe.
  */
@@ -38,7 +38,7 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
         this.elections = elections;
     }
 
-    /** Call this once the existing groups are open. */
+    /** Starts polling. Must be called after the existing groups are opened. */
     public void start() {
         scheduleCheck(POLL_INTERVAL);
     }
@@ -79,7 +79,7 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
         }
     }
 
-    /** Returns the time until the next check. */
+    /** Starts or postpones elections as needed, and returns the delay until the next check. */
     private Duration check() {
         try {
             List<GroupLeadership> groups = elections.leadership();

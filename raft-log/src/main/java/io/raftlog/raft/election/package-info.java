@@ -1,4 +1,4 @@
-/** Starts elections in groups without a leader before the Raft timeout does. */
+/** Starts elections in leaderless groups without waiting for the Raft election timeout. */
 @NullMarked
 package io.raftlog.raft.election;
 

@@ -16,14 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file in which a cleanly stopped node records how far each Raft log reached. It is deleted before a log is opened
- * again: if it exists, nothing was written since.
+ * The clean-shutdown marker file, which records the last entry of each Raft log. It is deleted before any log is
+ * reopened, so its presence proves that nothing was written since the shutdown.
  *
  * <p>Confined to one thread.
  */
 final class CleanShutdown {
     private static final Logger LOG = LoggerFactory.getLogger(CleanShutdown.class);
-    /** {@code RLST}. */
+    /** The magic number: the ASCII bytes {@code RLST}. */
     static final int MAGIC = 0x524C5354;
 
     static final int VERSION = 1;
@@ -59,7 +59,7 @@ final class CleanShutdown {
         file.write(content.flip());
     }
 
-    /** Reads the file and deletes it, durably. Empty if the node was not stopped cleanly. */
+    /** Reads the file and durably deletes it. Returns an empty map if the node was not shut down cleanly. */
     Map<UUID, GroupState> readAndDelete() throws IOException {
         var groups = new HashMap<UUID, GroupState>();
         try {

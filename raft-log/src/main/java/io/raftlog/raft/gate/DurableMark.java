@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * A lower bound of a replica's Raft log: an entry that is committed and on this replica's disk. Ratis commits here only
- * what it has flushed here, and committed entries are never truncated, so the mark only rises. An old value is
- * therefore still true, and a write needs no fsync to be safe. The mark is forced only to be recent after a power cut.
+ * Records an entry that is committed and on this replica's disk, as a lower bound of its Raft log. A replica commits
+ * only entries that it has flushed, and they are never truncated, so the mark only increases. A stale value is
+ * therefore still valid and writes need no fsync. The mark is forced only to keep it recent after a power failure.
  *
  * <p>Two slots, 512 bytes apart, are written in turn, so that a torn write leaves the previous value:
  *
@@ -41,11 +41,11 @@ public final class DurableMark implements AutoCloseable {
     private final Path path;
     /** Held while the file is forced, closed or replaced. If both locks are needed, this one is taken first. */
     private final Object forceLock = new Object();
-    /** Changed only with both locks held. */
+    /** Replaced only while holding both {@link #forceLock} and {@code this}. */
     private DiskFile file;
 
     private volatile EntryPosition latest;
-    /** Guarded by this, as are {@link #sequence} and {@link #closed}. */
+    /** The last value written to the file. Guarded by {@code this}, as are {@link #sequence} and {@link #closed}. */
     private EntryPosition written;
 
     private long sequence;
@@ -65,7 +65,7 @@ public final class DurableMark implements AutoCloseable {
         this.forcedThrough = newest.sequence();
     }
 
-    /** Reads the mark in a directory; changes nothing. */
+    /** Reads the mark in a directory without modifying it. */
     static DurableMarkContent read(Path directory) throws IOException {
         Path path = directory.resolve(FILE);
         if (!Files.exists(path)) {
@@ -94,7 +94,7 @@ public final class DurableMark implements AutoCloseable {
         return mark;
     }
 
-    /** The two slots; bytes after them are ignored. */
+    /** Reads the bytes of both slots, ignoring anything after them. */
     private static byte[] readSlots(Path path) throws IOException {
         try (InputStream in = Files.newInputStream(path)) {
             return in.readNBytes(2 * SLOT_SPACING);
@@ -125,8 +125,8 @@ public final class DurableMark implements AutoCloseable {
     }
 
     /**
-     * Writes the latest value of {@link #advance}. The value survives a crash of the process, but maybe not a power
-     * cut.
+     * Writes the latest value passed to {@link #advance}, without forcing it. The value survives a process crash, but
+     * not necessarily a power failure.
      */
     synchronized void write() throws IOException {
         EntryPosition current = latest;
@@ -135,7 +135,7 @@ public final class DurableMark implements AutoCloseable {
         }
     }
 
-    /** Forces what was written. */
+    /** Forces the last written slot to disk, unless it is already durable. */
     void force() throws IOException {
         synchronized (forceLock) {
             long through;
@@ -153,8 +153,8 @@ public final class DurableMark implements AutoCloseable {
     }
 
     /**
-     * Writes the mark durably after its directory was replaced by a directory whose checkpoint ends with the given
-     * entry. A crash before this call leaves no mark; the start gate then relies on the checkpoint and the Raft log.
+     * Recreates the mark durably after a seed has replaced its directory, and advances it to the seed's checkpoint. A
+     * crash before this call leaves no mark; the start gate then relies on the checkpoint and the Raft log.
      */
     public void directoryReplaced(EntryPosition checkpoint) throws IOException {
         synchronized (forceLock) {
@@ -189,7 +189,7 @@ public final class DurableMark implements AutoCloseable {
         return closed;
     }
 
-    /** Makes the latest value durable. Safe to call twice. */
+    /** Writes and forces the latest value, and closes the file. Idempotent. */
     @Override
     public void close() throws IOException {
         synchronized (forceLock) {

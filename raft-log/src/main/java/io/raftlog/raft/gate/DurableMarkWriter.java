@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Writes the durable marks of all groups in the background, so that commits never wait for them. A second thread forces
- * them: that can take seconds for hundreds of groups on a slow disk, and must not delay the writes.
+ * Writes the durable marks of all groups in the background, so that commits never wait for them. A separate thread
+ * forces them, because forcing can take seconds for hundreds of groups on a slow disk, and must not delay the writes.
  *
  * <p>Thread-safe.
  */
@@ -26,7 +26,7 @@ final class DurableMarkWriter implements AutoCloseable {
     private final ScheduledExecutorService forcing =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("durable-marks-force"));
 
-    /** @param failed called when a mark cannot be written: the disk is failing */
+    /** @param failed called when a mark cannot be written, which indicates a disk failure */
     DurableMarkWriter(Consumer<IOException> failed) {
         this.failed = failed;
         writing.scheduleWithFixedDelay(
@@ -49,13 +49,13 @@ final class DurableMarkWriter implements AutoCloseable {
         }
     }
 
-    /** Writes this mark regularly until it is closed. */
+    /** Registers a mark to be written periodically until it is closed. */
     void register(DurableMark mark) {
         marks.removeIf(DurableMark::closed);
         marks.add(mark);
     }
 
-    /** Does not close the marks: their groups do. */
+    /** Stops the background threads. The marks are closed by their groups. */
     @Override
     public void close() {
         writing.shutdown();

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides whether a replica may be opened: its Raft log and checkpoint must reach as far as the durable mark, the clean
- * shutdown and the metadata say.
+ * Decides whether a replica may be opened. Its Raft log and checkpoint must contain every entry that the durable mark,
+ * the clean-shutdown file or the cluster's metadata shows it to have held.
  *
  * <p>Immutable. Does no I/O.
  */
@@ -59,7 +59,7 @@ final class GateDecision {
                         .or(this::changedVotes);
     }
 
-    /** The term of the replica's last entry: it must have reached at least this term. */
+    /** Returns the term of the replica's last entry, which is a lower bound for its current term. */
     private long lastTerm() {
         return Math.max(scan.last().term(), base.term());
     }
@@ -118,7 +118,7 @@ final class GateDecision {
                         + (base.isNone() ? "there is no checkpoint" : "the checkpoint ends with " + base));
     }
 
-    /** Checks that no entry is missing that was durable before. */
+    /** Checks that the log still contains every entry that is known to have been durable. */
     private Optional<String> lostEntries() {
         EntryPosition end = scan.last().index() >= base.index() ? scan.last() : base;
         for (Claim claim : claims()) {
@@ -139,13 +139,17 @@ final class GateDecision {
     }
 
     /**
-     * Whether the checkpoint came from a seed that covers the whole Raft log. A crash has then left the old log behind.
+     * Whether the checkpoint came from a seed that supersedes the whole Raft log. This happens after a crash between
+     * installing the seed and discarding the old log.
      */
     private boolean superseded() {
         return lowerBounds.restored().seeded() && scan.last().index() <= base.index();
     }
 
-    /** Damage after every known durable entry is a torn write. Without a durable mark it could also be data loss. */
+    /**
+     * Checks whether damage to the log could be data loss. Damage after the last known durable entry is a harmless torn
+     * write, but that entry is known only if the durable mark is readable.
+     */
     private Optional<String> ambiguousDamage() {
         if (scan.damage().isEmpty() || superseded()) {
             return Optional.empty();
@@ -210,7 +214,10 @@ final class GateDecision {
         });
     }
 
-    /** Removes the torn tail, last file first, so that a crash during the repair again leaves only a torn tail. */
+    /**
+     * Truncates the torn tail. Files are removed from last to first, so that a crash during the repair leaves a torn
+     * tail rather than a gap.
+     */
     private void cut(SegmentScan torn, List<RepairStep> steps) {
         for (int i = scan.beyond().size() - 1; i >= 0; i--) {
             steps.add(new Delete(scan.beyond().get(i)));

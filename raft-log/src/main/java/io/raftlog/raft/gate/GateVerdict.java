@@ -8,8 +8,7 @@ sealed interface GateVerdict {
     record Open() implements GateVerdict {}
 
     /**
-     * The replica has everything that was durable, but a crash left torn writes or lost a rename, which are repaired
-     * first.
+     * The replica has lost no durable entry, but torn writes or a lost rename must be repaired before it is opened.
      *
      * @param what a description of the repairs, for the node's log
      */

@@ -6,7 +6,7 @@ import io.raftlog.raft.workaround.VoteBackupContent;
 import java.util.Optional;
 
 /**
- * What other files and the cluster's metadata say about a replica. Each is a lower bound: the Raft log may have more.
+ * The evidence, from outside the Raft log, of what the log must at least contain.
  *
  * <p>Immutable.
  *

@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The Raft logs that must not be opened. Ratis opens every subdirectory of its storage directory whose name is a group
+ * Manages the quarantined Raft logs. Ratis opens every subdirectory of its storage directory whose name is a group
  * id, so these logs are moved one level down, each with a file that gives the reason.
  *
  * <pre>
@@ -28,7 +28,7 @@ import java.util.UUID;
  */
 final class QuarantinedGroups {
     private static final String REASON = "quarantine.reason";
-    /** {@code RLQR}: raftlog quarantine reason. */
+    /** The ASCII bytes {@code RLQR}, for "raftlog quarantine reason". */
     private static final int MAGIC = 0x524C5152;
 
     private static final int VERSION = 1;
@@ -60,12 +60,12 @@ final class QuarantinedGroups {
         return reasons;
     }
 
-    /** The reason, if a crash interrupted the quarantine of this group before its directory was moved. */
+    /** Returns the quarantine reason if a crash interrupted the group's quarantine before its directory was moved. */
     Optional<String> decided(UUID groupId) throws IOException {
         return readReason(raftDirectory.resolve(groupId.toString()));
     }
 
-    /** Durable when this returns. */
+    /** Durably quarantines a group, by recording the reason and moving its Raft log. */
     void add(UUID groupId, String reason) throws IOException {
         Path log = raftDirectory.resolve(groupId.toString());
         Path target = quarantineDirectory.resolve(groupId.toString());
@@ -113,7 +113,7 @@ final class QuarantinedGroups {
         }
     }
 
-    /** Empty if the directory's name is not a group's id. */
+    /** Parses a directory's name as a group id. Returns empty if it is not a directory or not named after a group. */
     static Optional<UUID> groupId(Path directory) {
         try {
             return Files.isDirectory(directory)

@@ -9,8 +9,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The content of a Raft group's directory: contiguous valid entries from the first segment on, and the first damage, if
- * any.
+ * The result of scanning a Raft group's directory: the valid prefix of the log, and the first corruption, if any.
  *
  * <p>Immutable.
  *
@@ -47,7 +46,7 @@ record RaftLogScan(
         return votes.absent() && segments.isEmpty() && !emptySegments;
     }
 
-    /** Index of the first entry that the segments have or should have. */
+    /** Returns the first index according to the name of the first segment, or 0 if there are no segments. */
     long first() {
         return segments.isEmpty() ? 0 : segments.get(0).name().first();
     }
@@ -66,7 +65,10 @@ record RaftLogScan(
         return terms.floorEntry(index).getValue();
     }
 
-    /** Segments that Ratis had closed, but whose rename was lost in a crash. */
+    /**
+     * Returns the segments that Ratis had closed, but that still have an in-progress name because a crash lost the
+     * rename.
+     */
     List<SegmentScan> misnamed() {
         return segments.stream()
                 .limit(Math.max(0, segments.size() - 1))

@@ -16,12 +16,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Reads a Raft group's directory; changes nothing.
+ * Scans a Raft group's directory without modifying it.
  *
  * <p>Confined to one thread.
  */
 final class RaftLogScanner {
-    /** Ratis starts a new file long before this size, so a longer one is damaged. */
+    /** The size above which a segment is considered corrupt. Ratis rolls segments long before they reach it. */
     private static final long MAX_SEGMENT_BYTES = 256 << 20;
 
     private final Path directory;
@@ -49,7 +49,10 @@ final class RaftLogScanner {
         return new RaftLogScanner(VoteFiles.current(groupDirectory), checkpoint.index(), check).scan();
     }
 
-    /** The last entry up to {@code index}, inclusive, of a valid log; none if there is no such entry. */
+    /**
+     * Returns the last entry at or before {@code index} in an intact log, or {@link EntryPosition#NONE} if there is
+     * none.
+     */
     static EntryPosition lastEntry(Path groupDirectory, long index) throws IOException {
         var newestFirst = new TreeMap<>(segmentFiles(VoteFiles.current(groupDirectory))).descendingMap();
         for (Map.Entry<SegmentName, Path> segment : newestFirst.entrySet()) {
@@ -104,7 +107,10 @@ final class RaftLogScanner {
         }
     }
 
-    /** Sets aside the segments before a gap, which an interrupted purge left: Ratis deletes from newest to oldest. */
+    /**
+     * Treats the segments scanned so far as purged. Ratis purges from newest to oldest, so an interrupted purge leaves
+     * old segments followed by a gap.
+     */
     private void forgetPurged() {
         segments.forEach(segment -> purged.add(segment.file()));
         segments.clear();

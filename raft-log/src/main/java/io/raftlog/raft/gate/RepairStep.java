@@ -12,7 +12,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 public sealed interface RepairStep {
     void apply(Disk disk) throws IOException;
 
-    /** Cuts off the bytes from {@code size} on. */
+    /** Truncates the file to {@code size} bytes. */
     record Truncate(Path file, long size) implements RepairStep {
         @Override
         public void apply(Disk disk) throws IOException {
@@ -37,12 +37,12 @@ public sealed interface RepairStep {
         }
     }
 
-    /** Replaces a file, durably: after a crash it has its old content or {@code content}. */
+    /** Atomically and durably replaces the content of a file. */
     record Replace(Path file, ByteString content) implements RepairStep {
         @Override
         public void apply(Disk disk) throws IOException {
             Path directory = Objects.requireNonNull(file.getParent());
-            // The name that Ratis uses for its own temporary file, which it overwrites.
+            // Use the same temporary name as Ratis, so that Ratis overwrites a file left by a crash.
             Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
             disk.createDirectories(directory);
             disk.delete(temporary);

@@ -13,8 +13,8 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
- * Parses a segment file entry by entry, up to the first damage. At least as strict as Ratis: whatever passes here,
- * Ratis can open.
+ * Parses a segment file entry by entry, up to the first damage. The parser is at least as strict as Ratis, so Ratis can
+ * open any segment that it accepts.
  *
  * <p>Confined to one thread.
  */
@@ -66,7 +66,10 @@ final class SegmentParser {
                 problem.map(what -> new LogDamage(file, position, what)));
     }
 
-    /** A file that was just created may be empty, or have zeros instead of its header. */
+    /**
+     * Checks the segment header. A newly created file may be empty or have zeros in place of the header, which is not
+     * an error.
+     */
     private Optional<String> header() {
         int matching = 0;
         while (matching < HEADER.length && matching < bytes.limit() && bytes.get(matching) == HEADER[matching]) {
@@ -79,7 +82,10 @@ final class SegmentParser {
         return nonZeroFrom(matching) < 0 ? Optional.empty() : Optional.of("has no Raft log segment header");
     }
 
-    /** Whether a closed segment has all entries that its name says. Ratis ignores bytes after them. */
+    /**
+     * Whether a closed segment has been parsed up to the last index in its name. Ratis ignores any bytes after that
+     * entry.
+     */
     private boolean complete() {
         return any && name.last().isPresent() && last.index() >= name.last().getAsLong();
     }

@@ -30,17 +30,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks each Raft log before Ratis opens it, because Ratis would accept a log that has lost entries. It repairs what a
- * crash leaves and quarantines replicas that have lost entries.
+ * Checks each Raft log before Ratis opens it, because Ratis would accept a log that has lost entries. The gate repairs
+ * torn writes and quarantines replicas that have lost entries.
  *
  * <p>Confined to one thread at a time, except {@link #quarantined}.
  */
 public final class StartGate implements AutoCloseable {
-    /** Size of the largest entry of a Raft log. Ratis is configured with the same limit and reads no larger ones. */
+    /** The maximum size of a Raft log entry. Ratis is configured with the same limit. */
     public static final int MAX_ENTRY_BYTES = 2 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(StartGate.class);
-    /** The number of segments that may have writes without an fsync: the newest segment and its predecessor. */
+    /** The number of trailing segments that may contain unsynced writes: the newest segment and its predecessor. */
     private static final int UNFORCED_SEGMENTS = 2;
 
     private final Disk disk;
@@ -77,7 +77,7 @@ public final class StartGate implements AutoCloseable {
         return new StartGate(disk, raftDirectory, markFailed);
     }
 
-    /** The groups with a Raft log here, except quarantined ones. */
+    /** Returns the groups that have a Raft log on this node, excluding quarantined groups. */
     public Set<UUID> present() throws IOException {
         var groups = new HashSet<UUID>();
         try (DirectoryStream<Path> all = Files.newDirectoryStream(raftDirectory)) {
@@ -97,7 +97,8 @@ public final class StartGate implements AutoCloseable {
      * Checks a group before it is opened; repairs or quarantines its Raft log.
      *
      * @param restored the state that the state machine has restored from its own files
-     * @param files the state machine's files. If it has none, the mark is stored with the Raft log, and lost with it
+     * @param files the state machine's files. If there are none, the durable mark is stored in the Raft log's
+     *     directory, and so cannot detect the loss of that directory
      * @return the mark that the opened group must advance and close; empty if the group must not be opened
      */
     public Optional<DurableMark> admit(
@@ -129,7 +130,7 @@ public final class StartGate implements AutoCloseable {
         logOpening(groupId, inspection);
         cleanlyStopped.remove(groupId);
         disk.createDirectories(log(groupId));
-        // The backup must exist before Ratis changes the files that it copies.
+        // Create the vote backup before Ratis can modify the vote and membership files.
         VoteBackup.open(disk, log(groupId));
         DurableMark mark = DurableMark.open(disk, markDirectory);
         marks.register(mark);
@@ -159,8 +160,9 @@ public final class StartGate implements AutoCloseable {
     }
 
     /**
-     * Committed data never changes, so up to the mark it is enough that the bytes exist. After the mark a crash may
-     * have left the bytes of entries that were replaced, so their CRCs are checked.
+     * Returns the check for entries after the checkpoint. Up to the durable mark the data is committed and immutable,
+     * so only its presence is checked. After the mark, a crash may have left the data of overwritten entries, so CRCs
+     * are checked too.
      */
     private static EntryCheck check(ReplicaFiles files, EntryPosition checkpoint, DurableMarkContent mark) {
         long committed = mark instanceof DurableMarkContent.At at ? at.entry().index() : Long.MAX_VALUE;
@@ -186,7 +188,7 @@ public final class StartGate implements AutoCloseable {
         List<SegmentScan> segments = scan.segments();
         for (SegmentScan segment :
                 segments.subList(Math.max(0, segments.size() - UNFORCED_SEGMENTS), segments.size())) {
-            // A segment that is missing here was deleted, or forced and renamed, by the repair.
+            // The file no longer exists if the repair deleted it, or forced and renamed it.
             if (Files.exists(segment.file())) {
                 try (DiskFile file = disk.open(segment.file())) {
                     file.force();
@@ -214,7 +216,7 @@ public final class StartGate implements AutoCloseable {
         quarantined.put(groupId, reason);
     }
 
-    /** Deletes the Raft log of a quarantined group; does nothing for any other. */
+    /** Deletes the Raft log of a quarantined group. Does nothing if the group is not quarantined. */
     public void discard(UUID groupId) throws IOException {
         if (quarantined.containsKey(groupId)) {
             quarantineDirectory.discard(groupId);
@@ -223,7 +225,7 @@ public final class StartGate implements AutoCloseable {
     }
 
     /**
-     * Records how far the Raft logs reach. Call it only after they were closed cleanly.
+     * Writes the clean-shutdown file. Must be called only after all Raft logs were closed cleanly.
      *
      * @param lastOnDisk for each group that was open, the index of the last entry that is on disk with its data. The
      *     Raft log's files may have later entries without data, which arrived while the group closed and were not

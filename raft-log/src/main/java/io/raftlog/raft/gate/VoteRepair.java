@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Repairs Ratis' files with the vote and the members of a group from their backup, if one is damaged or missing.
+ * Plans how to restore Ratis' vote and membership files from their backup, if either file is corrupt or missing.
  *
- * <p>Restoring a vote is safe because every vote that left this node is in the backup. If entries have a later term
- * than the backup, this replica has sent no vote in that term, and continues in that term without a vote. The replica
- * may forget a term that it only learned from another node, but Raft's safety depends on votes and entries alone.
- * Restoring the members is safe too: the configuration that Ratis has written to its file is in the backup, and later
- * configurations are in the Raft log, which Ratis reads afterwards.
+ * <p>Restoring a vote is safe because every vote is backed up before it is sent. If entries have a later term than the
+ * backup, this replica has sent no vote in that term, and continues in that term without a vote. The replica may forget
+ * a term that it only learned from another node, but Raft's safety depends on votes and entries alone. Restoring the
+ * members is safe too: the configuration that Ratis has written to its file is in the backup, and later configurations
+ * are in the Raft log, which Ratis reads afterwards.
  *
  * <p>Without a valid backup even an undamaged vote cannot be trusted, because Ratis may write two different votes in a
  * term. The replica then continues in the next term, in which it has not voted.

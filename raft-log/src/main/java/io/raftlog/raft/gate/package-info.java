@@ -1,5 +1,5 @@
 /**
- * Checks before a replica may vote: its Raft log is whole, and no shorter than other files say it was.
+ * Startup checks that a replica's Raft log is intact and has lost no entries, before the replica may vote.
  *
  * <p>Ratis' format of a segment file. The name is {@code log_0-99} if closed, {@code log_inprogress_100} while open:
  *

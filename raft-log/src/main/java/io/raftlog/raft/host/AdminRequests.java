@@ -33,7 +33,7 @@ final class AdminRequests {
     }
 
     RaftClientReply add(RaftGroup group) throws IOException {
-        // Never format, because existing files hold this replica's votes.
+        // Never format the storage, because existing files hold this replica's votes.
         return server.groupManagement(GroupManagementRequest.newAdd(
                 clientId, server.getId(), callIds.incrementAndGet(), group, /* format= */ false));
     }
@@ -48,7 +48,7 @@ final class AdminRequests {
                 /* renameDirectory= */ false));
     }
 
-    /** Makes the group's members its voters, through the leader on this node. */
+    /** Sets the group's voters to the peers of {@code group}. This node must be the leader. */
     CompletableFuture<RaftClientReply> setVoters(RaftGroup group) {
         try {
             return server.setConfigurationAsync(new SetConfigurationRequest(

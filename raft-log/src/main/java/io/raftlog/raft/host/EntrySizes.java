@@ -10,8 +10,8 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 
 /**
  * Checks size limits that depend on each other: a command with its data must fit into an entry, an entry into a request
- * to a follower, and that request into a frame. If one limit were too small, an entry could enter the Raft log that no
- * follower can ever receive. The limits are checked before anything is opened.
+ * to a follower, and that request into a frame. If one limit were too small, the leader could append an entry that it
+ * can never replicate. The limits are checked before anything is opened.
  */
 final class EntrySizes {
     /** Room for the header of a request with entries, and a few bytes for each entry. */
@@ -19,7 +19,11 @@ final class EntrySizes {
 
     private EntrySizes() {}
 
-    /** Throws {@link IllegalStateException} with both sizes if something does not fit. */
+    /**
+     * Checks that the largest entry fits the transport's limits.
+     *
+     * @throws IllegalStateException if a limit is too small
+     */
     static void check(RaftProperties properties) {
         long largest =
                 RaftServerConfigKeys.Log.Appender.bufferByteLimit(properties).getSize();

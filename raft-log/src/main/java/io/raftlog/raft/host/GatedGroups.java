@@ -27,7 +27,7 @@ final class GatedGroups implements AutoCloseable {
     private final Function<UUID, ReplicatedStateMachine> machines;
     private final Map<UUID, Admitted> waiting = new ConcurrentHashMap<>();
 
-    /** A state machine that passed the gate, and the mark that follows its commits. */
+    /** A state machine that passed the start gate, together with its durable mark. */
     record Admitted(ReplicatedStateMachine machine, DurableMark mark) {}
 
     private GatedGroups(StartGate gate, Function<UUID, ReplicatedStateMachine> machines) {
@@ -104,7 +104,7 @@ final class GatedGroups implements AutoCloseable {
         return null;
     }
 
-    /** The state machine of an admitted group. The caller closes it and its mark. */
+    /** Hands over the state machine and durable mark of an admitted group. The caller must close both. */
     Admitted take(UUID groupId) {
         Admitted admitted = waiting.remove(groupId);
         if (admitted == null) {

@@ -55,7 +55,7 @@ final class GroupLifecycle {
     }
 
     /**
-     * Does nothing if the group is open.
+     * Opens a group, unless it is already open.
      *
      * @throws GroupQuarantinedException if this node's replica must not vote
      */
@@ -65,8 +65,8 @@ final class GroupLifecycle {
             return;
         }
         if (isHosted(groupId)) {
-            // The replica is open without members, or closed itself because it was no longer a member. Reopen the
-            // replica, keeping its votes.
+            // Ratis still hosts the replica, but it has no configuration or closed itself after being removed. Reopen
+            // it, keeping its votes.
             close(groupId, /* deleteLog= */ false);
             closes.cancelExpectation(groupId);
         }
@@ -119,8 +119,8 @@ final class GroupLifecycle {
     }
 
     /**
-     * Marks all groups as closing, after waiting for a group that is being opened. Returns false if it was called
-     * before.
+     * Marks all groups as closing, after any concurrent {@code open} has finished. Returns false if they were already
+     * marked.
      */
     synchronized boolean beginClosingAll() {
         boolean first = !closes.expectsAll();
@@ -129,7 +129,8 @@ final class GroupLifecycle {
     }
 
     /**
-     * Closes the server and all groups, with a timeout: acknowledged entries are already on disk.
+     * Closes the server and all groups. Giving up after a timeout is safe, because acknowledged entries are already on
+     * disk.
      *
      * @return index of the last entry on disk of each open group; empty if not all closed in time
      */
@@ -147,7 +148,9 @@ final class GroupLifecycle {
         });
     }
 
-    /** The running groups that know their members. A replica that stopped before its first entry does not know them. */
+    /**
+     * Returns the running groups that have a configuration. A replica that was stopped before its first entry has none.
+     */
     Set<UUID> openGroups() {
         return divisions()
                 .filter(GroupLifecycle::isOpen)

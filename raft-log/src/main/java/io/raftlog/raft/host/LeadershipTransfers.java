@@ -31,7 +31,7 @@ final class LeadershipTransfers {
         this.requests = requests;
     }
 
-    /** Completes with whether the leader on this node transferred leadership. */
+    /** Transfers leadership to the given node. The future's value is whether the transfer succeeded. */
     CompletableFuture<Boolean> to(UUID groupId, int nodeId, Duration timeout) {
         return transfer(groupId, PeerIds.of(nodeId), timeout).thenApply(reply -> {
             if (reply.filter(LeadershipTransfers::isStuck).isPresent()) {
@@ -49,12 +49,12 @@ final class LeadershipTransfers {
         });
     }
 
-    /** The leader on this node steps down; the others elect a new one. */
+    /** Makes the leader on this node step down, so that the group elects a new leader. */
     CompletableFuture<Void> stepDown(UUID groupId, Duration timeout) {
         return transfer(groupId, ANY_MEMBER, timeout).thenApply(reply -> null);
     }
 
-    /** Empty if there was no reply. */
+    /** Requests a leadership transfer. The result is empty if the request failed without a reply. */
     private CompletableFuture<Optional<RaftClientReply>> transfer(
             UUID groupId, @Nullable RaftPeerId successor, Duration timeout) {
         return requests.transferLeadership(groupId, successor, timeout)
@@ -62,7 +62,7 @@ final class LeadershipTransfers {
     }
 
     /**
-     * Whether a transfer failed in a way that Ratis 3.3.0 does not clean up after. Ratis then still regards the
+     * Whether a transfer failed in a way that leaves Ratis 3.3.0 in an inconsistent state. Ratis then still regards the
      * transfer as pending, and rejects every proposal and every further transfer until the leader steps down.
      */
     private static boolean isStuck(RaftClientReply reply) {

@@ -166,7 +166,7 @@ public final class RaftHost implements AutoCloseable {
      */
     public static RaftHost start(Config config, Function<UUID, ReplicatedStateMachine> machines) throws IOException {
         var gate = GatedGroups.open(config, machines);
-        int groups = gate.admitted(); // Count now: building the server already takes groups from the gate.
+        int groups = gate.admitted(); // Read the count first, because building the server takes groups from the gate.
         RaftHost host;
         try {
             host = new RaftHost(config, gate);
@@ -210,11 +210,11 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Opens a group on this node, if it is not open yet. Each member must do so, and votes from then on. In a new group
-     * the first member starts the first election.
+     * Opens a group on this node, if it is not open yet. Every member must call this method, and takes part in
+     * elections afterwards. In a new group the first member starts the first election.
      *
-     * @param history what is known about this node's replica. A replica that has had entries is never recreated empty,
-     *     and only a new replica's vote counts before its first entry
+     * @param history whether this node's replica has held entries before. A replica that has had entries is never
+     *     recreated empty, and only a new replica's vote counts before its first entry
      * @throws GroupQuarantinedException if the replica must not vote
      */
     public void addGroup(UUID groupId, List<RaftMember> members, ReplicaHistory history) throws IOException {
@@ -230,10 +230,10 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Opens a group that this node is to join, if it is not open yet. The replica receives entries once the leader
-     * starts to add it ({@link #setMembers}), and votes once it has been added.
+     * Opens a group as a joining non-voter, if it is not open yet. The replica receives entries once the leader starts
+     * to add it ({@link #setMembers}), and votes once it has been added.
      *
-     * @param voters the group's present members
+     * @param voters the group's current voters
      * @throws GroupQuarantinedException if this node's replica must not vote
      */
     public void joinGroup(UUID groupId, List<RaftMember> voters, NodeAddress ownAddress) throws IOException {
@@ -244,18 +244,18 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Makes these members the group's voters, through the leader on this node. New members must have
-     * {@linkplain #joinGroup joined}; they catch up first, which may take long, and then become voters in the same step
-     * in which others are removed. Completes once the new configuration is committed, or at once if nothing changes.
-     * After a failure the outcome is unknown: see {@link #membership}.
+     * Sets the group's voters. This node must be the leader. New members must have {@linkplain #joinGroup joined}; they
+     * catch up first, which may take long, and then become voters in the same step in which others are removed.
+     * Completes once the new configuration is committed, or at once if nothing changes. After a failure the outcome is
+     * unknown: see {@link #membership}.
      *
-     * <p>Must not remove the leader itself: it would stop without a successor.
+     * <p>The new voters must include the leader, which would otherwise stop without a successor.
      */
     public CompletableFuture<Void> setMembers(UUID groupId, List<RaftMember> voters) {
         return membership.set(groupId, voters);
     }
 
-    /** Empty if the group is not open here. */
+    /** Returns the group's membership, or empty if the group is not open on this node. */
     public Optional<RaftGroupMembership> membership(UUID groupId) {
         try {
             return Optional.of(membership.of(groupId));
@@ -274,14 +274,14 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * The groups open on this node. If a replica does not know its members, because it stopped too early, or has closed
-     * because it is no longer a member, the group is missing here and needs {@link #addGroup}.
+     * Returns the groups that are open on this node. The result excludes a replica that has no configuration yet, or
+     * that closed itself after being removed. Such a replica must be reopened with {@link #addGroup}.
      */
     public Set<UUID> groups() {
         return lifecycle.openGroups();
     }
 
-    /** Empty if the group is not open here. */
+    /** Returns the group's status, or empty if the group is not open on this node. */
     public Optional<RaftGroupStatus> status(UUID groupId) {
         try {
             StateMachine machine =
@@ -293,8 +293,9 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Proposes a command to a group, wherever its leader is; follows leader hints and retries until the deadline. The
-     * group need not be open here. After any failure but {@link ProposalRejectedException} the outcome is unknown.
+     * Submits a command to the group's leader on any node, following leader hints and retrying until the timeout. The
+     * group need not be open on this node. After any failure other than {@link ProposalRejectedException}, the outcome
+     * is unknown.
      */
     public CompletableFuture<ByteBuffer> submit(
             UUID groupId, List<RaftMember> members, ByteBuffer command, Duration timeout) {
@@ -312,14 +313,17 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * The leader on this node steps down; the others elect a new one. Stepping down is the only way to abort a
-     * membership change that waits for a new member to catch up; leadership cannot be transferred during that change.
+     * Makes the leader on this node step down, so that the group elects a new leader. Stepping down is the only way to
+     * abort a membership change that waits for a new member to catch up; leadership cannot be transferred during that
+     * change.
      */
     public CompletableFuture<Void> stepDown(UUID groupId) {
         return transfers.stepDown(groupId, STEP_DOWN_TIMEOUT);
     }
 
-    /** Exempts this group's elections from the concurrency limit, because the other groups depend on it. */
+    /**
+     * Exempts this group's elections from the concurrency limit. Meant for a group on which all other groups depend.
+     */
     public void prefer(UUID groupId) {
         leaderlessGroups.prefer(groupId);
     }
@@ -328,7 +332,7 @@ public final class RaftHost implements AutoCloseable {
         return peers;
     }
 
-    /** Transfers leadership from this node to another member. Completes with whether it succeeded. */
+    /** Transfers leadership from this node to another member. The future's value is whether the transfer succeeded. */
     public CompletableFuture<Boolean> transferLeadership(UUID groupId, int toNodeId, Duration timeout) {
         return transfers.to(groupId, toNodeId, timeout);
     }
@@ -338,25 +342,29 @@ public final class RaftHost implements AutoCloseable {
         return elections.position(groupId);
     }
 
-    /** {@link #position} of all groups. {@link #status} has more details, and costs more. */
+    /** Returns the {@link #position} of all groups. This is cheaper than calling {@link #status} for each. */
     public List<ReplicaPosition> positions() {
         return elections.positions();
     }
 
     /**
-     * Starts an election at once, in a higher term; used when the leader is suspected. Waits for the disk, not for the
-     * votes. Returns false if this replica already leads, is a candidate, or is not a voter.
+     * Starts an election in a higher term immediately, for use when the leader is suspected to have failed. Blocks on
+     * disk I/O, but does not wait for the votes. Returns false if this replica is already the leader or a candidate, or
+     * is not a voter.
      */
     public boolean startElection(UUID groupId) throws IOException {
         return elections.startElection(groupId);
     }
 
-    /** Closes every group and the server, with a timeout: acknowledged entries are already on disk. */
+    /**
+     * Closes all groups and the server. Giving up after a timeout is safe, because acknowledged entries are already on
+     * disk.
+     */
     @Override
     public void close() throws IOException {
         if (!lifecycle.beginClosingAll()) {
-            // This host was closed before. A new host may have opened the directory meanwhile, and must not find a
-            // record of a clean shutdown.
+            // Already closed. Another host may have opened the directory since, so the clean-shutdown file must not be
+            // written again.
             return;
         }
         watchdog.close();

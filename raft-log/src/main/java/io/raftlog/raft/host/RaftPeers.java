@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Raft ports of the cluster's nodes, as this node reaches them.
+ * Probes the Raft ports of the cluster's nodes.
  *
  * <p>Thread-safe.
  */
@@ -52,7 +52,8 @@ public final class RaftPeers {
     }
 
     /**
-     * Why a node's Raft port does not respond; empty if it does. The node may be this one. May block for seconds.
+     * Probes the Raft port of a node, which may be the local node. Returns the reason if it is unreachable, otherwise
+     * empty. May block for seconds.
      *
      * @param elsewhere a possible new address of the node. If the node responds only there, all groups use that address
      *     from now on

@@ -12,7 +12,7 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
-/** How Ratis is configured: each setting that differs from its default, with the reason. */
+/** Builds the Ratis configuration. Only settings that differ from Ratis' defaults are listed. */
 final class RaftSettings {
     /** The size of the largest entry with its data, which must hold a record batch of the largest size. */
     static final SizeInBytes MAX_ENTRY = SizeInBytes.valueOf(17 << 20);
@@ -38,14 +38,15 @@ final class RaftSettings {
         // Asynchronous and unsafe flushes would acknowledge entries that are not on disk.
         RaftServerConfigKeys.Log.setAsyncFlushEnabled(properties, false);
         RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, false);
-        // Never accept a damaged log as a shorter one.
+        // Fail on a corrupt log instead of silently truncating it.
         RaftServerConfigKeys.Log.setCorruptionPolicy(properties, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
-        // An entry's data and the entry itself may be forced at the same time; Ratis waits for both.
+        // Let Ratis force an entry and its data in parallel. It still waits for both before acknowledging.
         RaftServerConfigKeys.Log.StateMachineData.setSync(properties, false);
         RaftServerConfigKeys.Log.StateMachineData.setCachingEnabled(properties, true);
-        // A node checks its free disk space before it starts; this setting is for groups added later.
+        // Keep Ratis' free-space check minimal. The node checks its free disk space itself at startup, so this limit
+        // matters only for groups added later.
         RaftServerConfigKeys.setStorageFreeSpaceMin(properties, SizeInBytes.valueOf("1MB"));
-        // GroupCheckpoints takes checkpoints and purges the log.
+        // Disable Ratis' snapshots: GroupCheckpoints takes checkpoints and purges the log instead.
         RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, false);
         RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(properties, false);
         // A read first confirms leadership with a majority (ReadIndex).
@@ -59,12 +60,13 @@ final class RaftSettings {
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);
         RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf("16MB"));
         RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf("64MB"));
-        // Producer sequences make retries safe; this cache would only use memory, on followers too.
+        // Keep the retry cache short-lived. Producer sequences already deduplicate retries, so it would only waste
+        // memory on every replica.
         RaftServerConfigKeys.RetryCache.setExpiryTime(properties, seconds(5));
     }
 
     private static void purging(RaftProperties properties, RaftLogPolicy policy) {
-        // Only closed files are purged, so files must be closed regularly.
+        // Keep segments small, because only closed segments can be purged.
         RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(policy.segmentBytes()));
         // Allow purging a single entry: PurgePlan decides file by file, and after a change of term a file may have only
         // one entry.
@@ -75,8 +77,8 @@ final class RaftSettings {
         long election = config.electionTimeout().toMillis();
         RaftServerConfigKeys.Rpc.setTimeoutMin(properties, millis(election));
         RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(maxTimeout(election)));
-        // The first timeout is short, because a group that was just opened has no leader to wait for. With many groups
-        // it stays long, so that LeaderlessElections can limit the concurrent elections.
+        // With few groups the first election timeout is short, because a newly opened group has no leader to wait for.
+        // With many groups it stays long, so that LeaderlessElections can limit the number of concurrent elections.
         boolean fewGroups = groups <= LeaderlessElections.MAX_CONCURRENT_ELECTIONS;
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
                 properties, millis(fewGroups ? Math.min(200, election) : election));
@@ -87,9 +89,9 @@ final class RaftSettings {
         RaftServerConfigKeys.setStagingCatchupGap(properties, STAGING_CATCHUP_GAP);
         RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, seconds(30));
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, seconds(3));
-        // A pause before each append would add its whole length to the latency of a single record.
+        // Send appends without delay, because any delay adds directly to the latency of a single record.
         RaftServerConfigKeys.Log.Appender.setWaitTimeMin(properties, millis(0));
-        // Otherwise each append on a follower would wait for the fsync of the previous one.
+        // Do not chain appends on a follower, or each would wait for the fsync of the previous one.
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
         // Logging the commit index would add a Raft entry, a round trip and an fsync to every commit.
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);

@@ -25,8 +25,8 @@ import org.apache.ratis.server.RaftServer;
  *
  * <p>A new member becomes a voter in one step, with Ratis' staging: the leader sends it entries while it has no vote,
  * and appends the new configuration only once it has nearly caught up. Members that leave are removed in the same step.
- * Promoting a listener would be an alternative. But Ratis 3.3.0 never again regards a follower that was a listener as
- * caught up: if a later new member fails, the leader stops sending to both.
+ * Listener promotion is not used, because Ratis 3.3.0 never regards a promoted listener as caught up: if a later
+ * membership change fails, the leader stops replicating to that follower too.
  *
  * <p>Thread-safe.
  */
@@ -36,7 +36,7 @@ final class RatisMembership {
     private final RaftServer server;
     private final AdminRequests requests;
     private final LeadershipTransfers transfers;
-    /** Groups whose leader on this node has a change in progress. */
+    /** The groups in which this node, as leader, has a membership change in progress. */
     private final Set<UUID> changing = ConcurrentHashMap.newKeySet();
 
     RatisMembership(RaftServer server, AdminRequests requests, LeadershipTransfers transfers) {
@@ -59,7 +59,9 @@ final class RatisMembership {
         return new RaftGroupMembership(voters, stable && committed && !changing.contains(groupId), joining);
     }
 
-    /** Replicas that the leader sends entries to although neither the old nor the new configuration has them. */
+    /**
+     * Returns the replicas that the leader replicates to, but that are in neither the old nor the new configuration.
+     */
     private static List<RaftGroupStatus.Follower> nonMembers(RaftServer.Division division) {
         RaftConfiguration known = division.getRaftConf();
         return RatisGroup.followersOf(division).stream()
@@ -67,7 +69,7 @@ final class RatisMembership {
                 .toList();
     }
 
-    /** Makes these members the voters, through the leader on this node. Completes once that is committed. */
+    /** Sets the group's voters. This node must be the leader. Completes when the new configuration is committed. */
     CompletableFuture<Void> set(UUID groupId, List<RaftMember> voters) {
         if (!changing.add(groupId)) {
             return CompletableFuture.failedFuture(new IOException("another membership change is in progress"));
@@ -85,9 +87,9 @@ final class RatisMembership {
     }
 
     /**
-     * Whether Ratis 3.3.0 still sends to a member that was removed, which happens if the leader changes during the
-     * removal. Adding that member again would fail halfway, and Ratis would then reject every change because one is in
-     * progress.
+     * Whether the leader still replicates to one of {@code voters} although it was removed from the group. Ratis 3.3.0
+     * does so if the leader changes during the removal. Adding that member again would fail halfway, and block all
+     * later membership changes.
      */
     private boolean stillSendsToOneOf(UUID groupId, Set<Integer> voters) {
         try {

@@ -17,9 +17,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Starts a Raft server with all groups that it has on disk.
  *
- * <p>With a thousand groups, the open ones would starve the opening of the others: each polls ten times a second until
- * its workarounds are installed, and each starts elections. So the workarounds are installed during the start, and
- * elections are postponed until all groups are open.
+ * <p>With a thousand groups, those already open would take the CPU from those still opening: each open group starts
+ * elections, and polls ten times a second until its workarounds are installed. So the workarounds are installed during
+ * the start, and elections are postponed until all groups are open.
  */
 final class ServerStart {
     private static final Logger LOG = LoggerFactory.getLogger(ServerStart.class);
@@ -27,7 +27,7 @@ final class ServerStart {
 
     private ServerStart() {}
 
-    /** Returns once all groups are open. */
+    /** Starts the server, and blocks until all groups are open. */
     static void of(RaftServer server, ElectionTrigger elections, int groups) throws IOException {
         ScheduledExecutorService executor =
                 Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-start"));

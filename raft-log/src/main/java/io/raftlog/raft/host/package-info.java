@@ -1,4 +1,4 @@
-/** The Raft server of a node and the groups on it. Other packages use {@link io.raftlog.raft.host.RaftHost} alone. */
+/** The Raft server of a node and the groups on it. The entry point is {@link io.raftlog.raft.host.RaftHost}. */
 @NullMarked
 package io.raftlog.raft.host;
 

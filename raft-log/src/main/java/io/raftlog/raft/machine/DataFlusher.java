@@ -28,8 +28,8 @@ final class DataFlusher {
     }
 
     /**
-     * @return a future that completes once the flush is done, or fails if the flush failed on another thread. If the
-     *     flush fails on this thread, its exception is thrown
+     * Runs a flush, either inline or on another thread. An inline failure is thrown; an asynchronous failure completes
+     * the returned future exceptionally.
      */
     CompletableFuture<Void> run(Runnable flush) {
         if (averageNanos < ASYNC_THRESHOLD_NANOS) {

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 /** The threads that read and force the data of entries, for all groups of a node. */
 public final class DataThreads {
     private static final int READ_THREADS = 2;
-    /** More threads would only wait for the same disk. */
+    /** The size of the force pool. More threads would only contend for the same disk. */
     private static final int FORCE_THREADS = 16;
 
     private DataThreads() {}
@@ -29,7 +29,8 @@ public final class DataThreads {
                 TimeUnit.SECONDS,
                 new SynchronousQueue<>(),
                 DaemonThreads.named("entry-data"),
-                // Unlike CallerRunsPolicy this also runs after shutdown, because the log thread waits for the result.
+                // Unlike CallerRunsPolicy, this handler runs the task even after shutdown, because the log thread waits
+                // for the result.
                 (flush, busy) -> flush.run());
         // Start the threads now, because starting them is slow while a hundred groups elect their leaders.
         threads.prestartAllCoreThreads();

@@ -10,7 +10,8 @@ import org.apache.ratis.server.storage.RaftStorageDirectory;
 
 /**
  * The directory in which Ratis keeps a group's Raft log, vote and members. Ratis creates and renames files there
- * without syncing the directory, and does not notice damage to the vote and members; this class handles both.
+ * without syncing the directory, and does not detect corruption of the vote and membership files. This class syncs the
+ * directory and backs up both files.
  *
  * <p>Thread-safe.
  */
@@ -35,21 +36,21 @@ final class GroupDirectory {
         return new GroupDirectory(synced, VoteBackup.open(disk, root));
     }
 
-    /** Returns once everything that Ratis has created and renamed here is durable. */
+    /** Syncs the directory, to make the files that Ratis created or renamed in it durable. */
     void settle() throws IOException {
         current.settle();
     }
 
     /**
-     * Returns once all votes so far are durable, and their backup too. The directory is synced first: a backup that is
-     * newer than the vote file would look like data loss.
+     * Makes the current vote and its backup durable. The directory is synced first, because a backup that is newer than
+     * the vote file would look like data loss.
      */
     void settleVotes() throws IOException {
         current.settle();
         votes.settle();
     }
 
-    /** Calls {@link #settleVotes}, then returns whether this replica's vote in this term is for that member. */
+    /** Makes the current vote durable, then returns whether this replica voted for {@code votedFor} in {@code term}. */
     boolean confirmsVote(long term, String votedFor) throws IOException {
         current.settle();
         return votes.confirms(term, votedFor);

@@ -24,12 +24,13 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
  * Implements Ratis' {@code StateMachine.DataApi} for a {@link LogBackedStateMachine}, which writes the data of entries
- * itself. An entry counts as written once both it and its data are on disk, in either order. If a crash leaves only one
- * of them, the start gate cuts it off.
+ * itself. An entry counts as flushed once both the entry and its data are on disk, in either order. If a crash leaves
+ * only one of the two, it is discarded after the restart.
  */
 public final class RatisLogBackedStateMachine extends RatisStateMachine {
     /**
-     * The most bytes kept in memory for lagging followers. Beyond that, data is read from the state machine's files.
+     * The maximum size of the entry data cached for lagging followers. Beyond it, data is read from the state machine's
+     * files.
      */
     private static final long MAX_UNREPLICATED_BYTES = 32 << 20;
     /**
@@ -88,8 +89,8 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     }
 
     /**
-     * On a follower Ratis calls this when an entry is appended, under the log's lock. For entries that were in the log
-     * before the start it is called when they are applied.
+     * Called by Ratis on a follower when an entry is appended, under the log's lock. For entries recovered at startup,
+     * Ratis calls it when they are applied instead.
      */
     @Override
     public TransactionContext startTransaction(LogEntryProto entry, RaftPeerRole role) {
@@ -101,7 +102,8 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
 
     /**
      * Called under the log's lock before an entry is appended. Rolls the Raft log to a new file if the open file refers
-     * to too much data, or if the state machine asks for it: data can be deleted only once its file is purged.
+     * to too much data, or if the state machine requests a roll. Data can be deleted only after the file that refers to
+     * it is purged.
      */
     private void beforeAppend(StateMachineLogEntryProto entry) {
         int data = entry.getStateMachineEntry().getStateMachineData().size();
@@ -158,7 +160,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
         }
     }
 
-    /** Releases the cached data of idle groups, which apply nothing any more: a node may lead many such groups. */
+    /** Releases cached data periodically, because an idle group applies no entries that would trigger the release. */
     @Override
     void onPeriodicCheck() {
         if (!recent.isEmpty() && group().isRunning()) {
@@ -195,14 +197,16 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     }
 
     /**
-     * If an entry is damaged, the future never completes: the appender continues with heartbeats and retries the read.
-     * After an exception Ratis would blame the Raft log and restart that follower's sender at once, in a tight loop.
+     * Reads an entry's data from the state machine's files. If the data is corrupt, the future is left incomplete, so
+     * that the appender keeps sending heartbeats and retries later. Failing the future would make Ratis restart the
+     * appender in a tight loop.
      */
     private void readFromFiles(LogEntryProto entry, CompletableFuture<ByteString> fromDisk) throws IOException {
         try {
             fromDisk.complete(fromFiles(entry));
         } catch (DamagedEntryException e) {
-            // The appender of a deposed leader may still read an entry that was truncated.
+            // Report corruption only if the entry is still in the log: a deposed leader's appender may read a truncated
+            // entry.
             if (group().holds(TermIndex.valueOf(entry))) {
                 machine.damaged(String.valueOf(e.getMessage()));
             }

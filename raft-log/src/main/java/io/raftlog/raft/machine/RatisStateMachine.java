@@ -66,15 +66,18 @@ public class RatisStateMachine extends BaseStateMachine {
     private @Nullable RatisGroup group;
     private Runnable unregisterTimer = () -> {};
     private volatile @Nullable GroupCheckpoints checkpoints;
-    /** Empty until the group is open. */
+    /** The group's directory; empty until the group is initialized. */
     private volatile Optional<GroupDirectory> directory = Optional.empty();
     /** The last term in which this replica was elected; -1 if it never was. */
     private volatile long electedTerm = -1;
-    /** Set between the two callbacks for a leader's first entry; used by the apply thread. */
+    /**
+     * Set by {@link #notifyLeaderReady} and cleared by the following {@link #notifyTermIndexUpdated}. Used only by the
+     * apply thread.
+     */
     private boolean leaderEntryApplied;
 
     /**
-     * @param mark follows the applied entries; closed with the group
+     * @param mark the durable mark, which is advanced as entries are applied and closed with the group
      * @param closingExpected whether this group, or the host, is being closed on purpose
      */
     public RatisStateMachine(
@@ -117,14 +120,15 @@ public class RatisStateMachine extends BaseStateMachine {
                 orHalt("release of cached entry data", this::onPeriodicCheck);
                 orHalt("checkpoint", () -> open.check(nowNanos));
             } catch (IllegalStateException closing) {
-                // Either the process halts or the group is closing: orHalt has decided which.
+                // orHalt returns by throwing only if the group is closing or the process is halting, so there is
+                // nothing to handle.
             }
         }
     }
 
     /**
-     * Tells Ratis the index after which to start applying, which is also the last index of a log without entries. The
-     * snapshot lists no files, so Ratis cannot send it to a follower that needs purged entries.
+     * Reports the last checkpoint as a snapshot. Ratis starts applying after its index, and uses it as the last index
+     * of an empty log. The snapshot lists no files, so Ratis cannot send it to a follower.
      */
     @Override
     public @Nullable SnapshotInfo getLatestSnapshot() {
@@ -132,22 +136,19 @@ public class RatisStateMachine extends BaseStateMachine {
         return open == null || open.last().getIndex() < 0 ? null : new FileListSnapshotInfo(List.of(), open.last());
     }
 
-    /**
-     * Returns once everything that Ratis has created and renamed in the group's directory is durable. Halts if that
-     * fails.
-     */
+    /** Makes the files that Ratis created or renamed in the group's directory durable. Halts the process on failure. */
     final void settleDirectory() {
         directory.ifPresent(known -> orHalt("sync of the Raft log's directory", known::settle));
     }
 
-    /** Returns once all votes so far and their backup are durable. Halts if that fails. */
+    /** Makes the current vote and its backup durable. Halts the process on failure. */
     final void settleVotes() {
         directory.ifPresent(known -> orHalt("making a vote durable", known::settleVotes));
     }
 
     /**
-     * Whether this replica's vote in this term is for that member; if so, the vote and its backup are durable. Halts if
-     * that fails.
+     * Makes the current vote durable, then returns whether this replica voted for {@code votedFor} in {@code term}.
+     * Halts the process on an I/O failure.
      */
     public final boolean confirmsVote(long term, RaftPeerId votedFor) {
         var confirmed = new AtomicBoolean();
@@ -176,12 +177,12 @@ public class RatisStateMachine extends BaseStateMachine {
         void run() throws IOException;
     }
 
-    /** Runs one of our callbacks; any exception is a broken invariant and halts the process. */
+    /** Runs a callback, and halts the process if it throws, unless the group is closing. */
     final void orHalt(String operation, Callback callback) {
         try {
             callback.run();
         } catch (Throwable e) {
-            // A read or flush may fail because the group closes; that is no broken invariant.
+            // A read or flush may legitimately fail while the group is closing.
             if (!closingExpected.getAsBoolean()) {
                 failStop.halt(groupUuid(), operation + " failed", e);
             }
@@ -200,7 +201,7 @@ public class RatisStateMachine extends BaseStateMachine {
                 .build();
     }
 
-    /** Rejects entries that are too long: once in the log, they would fail to be written on every replica. */
+    /** Rejects oversized commands before they enter the log, where writing them would fail on every replica. */
     @Override
     public TransactionContext preAppendTransaction(TransactionContext transaction) throws StateMachineException {
         int size = Objects.requireNonNull(transaction.getStateMachineLogEntry())
@@ -262,9 +263,9 @@ public class RatisStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Called when the leader has purged entries that this replica needs. Ratis calls this repeatedly and forgets the
-     * request once it has a response, so an incomplete seed is reported as unavailable. (With an incomplete future
-     * Ratis would remember the first requested index, and hang if a new leader needed a lower one.)
+     * Called when the leader has purged entries that this replica needs. Ratis calls this repeatedly and keeps no state
+     * between completed calls, so a seed that is still downloading is reported as unavailable. Returning a pending
+     * future instead would make Ratis hang if a new leader requested a lower index.
      */
     @Override
     public CompletableFuture<TermIndex> notifyInstallSnapshotFromLeader(RoleInfoProto role, TermIndex firstInLog) {
@@ -274,8 +275,8 @@ public class RatisStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Ratis calls this right after a complete seed was reported to it, on the same thread; nothing is appended in
-     * between.
+     * Installs the seed. Ratis calls this on the same thread right after a complete seed was reported, with no append
+     * in between.
      */
     @Override
     public void pause() {
@@ -292,7 +293,7 @@ public class RatisStateMachine extends BaseStateMachine {
         mark.directoryReplaced(new EntryPosition(end.getTerm(), end.getIndex()));
     }
 
-    /** Called by the apply thread before it continues after the seed. */
+    /** Called by the apply thread after a seed was installed, before it resumes applying entries. */
     @Override
     public void reinitialize() {
         setLastAppliedTermIndex(Objects.requireNonNull(checkpoints).last());
@@ -333,7 +334,7 @@ public class RatisStateMachine extends BaseStateMachine {
         }
     }
 
-    /** Called under Ratis' lock on the replica. */
+    /** Verifies that a majority voted for this replica in the current term. Called under Ratis' lock on the replica. */
     private void requireElected() {
         long term = group().info().getCurrentTerm();
         if (!group().isElected(term)) {
@@ -342,7 +343,7 @@ public class RatisStateMachine extends BaseStateMachine {
         electedTerm = term;
     }
 
-    /** Called before Ratis forces the log: the file may be new, so its directory is synced. */
+    /** Called before Ratis forces the log. Syncs the directory, because the log file may have just been created. */
     @Override
     public CompletableFuture<Void> flush(long index) {
         settleDirectory();
@@ -386,8 +387,8 @@ public class RatisStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Called once the group's Raft log is closed too. Ratis closes it after the state machine, and until then may still
-     * write and flush entries received from a leader.
+     * Called after the group's Raft log is closed. Ratis closes the log after the state machine, and may write and
+     * flush entries until then.
      */
     public final void logClosed() {
         machine.closed();
@@ -395,21 +396,21 @@ public class RatisStateMachine extends BaseStateMachine {
 
     /**
      * @param firstInLog the first entry that the leader can send
-     * @return the last entry in the seed; empty until it has arrived completely
+     * @return the last entry in the seed; empty until the download is complete
      */
     private Optional<TermIndex> requestSeed(TermIndex firstInLog) {
         RaftPeerId leader = group().info().getLeaderId();
         if (leader == null || firstInLog.getIndex() <= RaftLog.LEAST_VALID_LOG_INDEX) {
             return Optional.empty();
         }
-        // The leader may count the entries in this log as replicated here, so the seed must include them. The seed need
-        // not include the first entry of the leader's log: committing that entry may require this replica to have it.
+        // The seed must include all entries of the local log, because the leader may count them as replicated. It
+        // cannot be required to include the leader's first entry, which may be uncommitted until this replica has it.
         long needed = Math.max(firstInLog.getIndex() - 1, group().lastIndex());
         return machine.seed(seedSources(leader), needed)
                 .map(position -> TermIndex.valueOf(position.term(), position.index()));
     }
 
-    /** The leader's node first, then the group's other members, without this node. */
+    /** Returns the nodes to download a seed from: the leader first, then the other voters. */
     private List<Integer> seedSources(RaftPeerId leader) {
         int self = PeerIds.nodeId(getId());
         Stream<Integer> voters = group().voters().map(PeerIds::nodeId).sorted();

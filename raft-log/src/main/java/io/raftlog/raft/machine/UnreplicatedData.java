@@ -6,10 +6,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data of the newest entries, in memory: those that may not be on disk yet, and those that a follower has not
- * received yet. Ratis may read an entry's data as soon as it is appended, so the data must be here by then.
+ * An in-memory cache of the data of entries that are not yet on disk, or not yet sent to every follower. Ratis may read
+ * an entry's data as soon as it is appended, so the data must be cached by then.
  *
- * <p>Thread-safe. Never waits for a disk under its lock, because truncation calls it under the Raft log's lock.
+ * <p>Thread-safe. Does no I/O, because truncation calls it under the Raft log's lock.
  */
 final class UnreplicatedData {
     private final ConcurrentSkipListMap<Long, ByteString> byIndex = new ConcurrentSkipListMap<>();
@@ -43,12 +43,11 @@ final class UnreplicatedData {
         return byIndex.get(index);
     }
 
-    /** Whether there is nothing to release. */
     boolean isEmpty() {
         return byIndex.isEmpty();
     }
 
-    /** Whether all groups of this node together are above the limit. */
+    /** Whether the total size cached by all groups of this node exceeds the limit. */
     boolean isBeyondLimit() {
         return totalBytes.get() > maxBytes;
     }
@@ -59,8 +58,8 @@ final class UnreplicatedData {
     }
 
     /**
-     * A flush has returned. If there was a truncation meanwhile, the flushed entries may have been replaced by others.
-     * The result is then ignored; the next flush gives a new one.
+     * Records a completed flush. The flush is ignored if it overlapped a truncation, because the flushed entries may
+     * have been replaced.
      *
      * @param upTo last index whose data is on disk according to the flush
      * @param truncationsBefore number of truncations when the flush started
@@ -87,7 +86,7 @@ final class UnreplicatedData {
         }
     }
 
-    /** Drops entries from {@code index} on, inclusive: they were truncated. */
+    /** Drops the data of truncated entries, from {@code index} on, inclusive. */
     synchronized void truncate(long index) {
         truncations++;
         onDisk = Math.min(onDisk, index - 1);

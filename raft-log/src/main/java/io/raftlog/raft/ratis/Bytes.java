@@ -9,7 +9,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 public final class Bytes {
     private Bytes() {}
 
-    /** Shares the buffer's remaining bytes: they must not be changed any more. */
+    /** Wraps the buffer's remaining bytes without copying. The caller must not modify them afterwards. */
     public static ByteString share(ByteBuffer buffer) {
         return buffer.hasRemaining() ? UnsafeByteOperations.unsafeWrap(buffer.slice()) : ByteString.EMPTY;
     }

@@ -10,9 +10,9 @@ import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Ratis has one value of each setting for all groups; this class gives some a value for each group.
+ * Ratis properties with per-group overrides, which Ratis itself does not support. Two settings are overridden.
  *
- * <p>A listener's election timer sleeps for weeks, see {@link ListenerTimers}.
+ * <p>The election timeout of a listener (a non-voting replica) is set to weeks; see {@link ListenerTimers}.
  *
  * <p>Ratis 3.3.0 allocates a direct write buffer for each group's Raft log, and requires it to fit the largest entry
  * with its data. That would be 2 MiB for each partition, most of the memory of a node with a hundred partitions. But a
@@ -22,21 +22,24 @@ import org.apache.ratis.util.TimeDuration;
  * <p>Thread-safe.
  */
 public final class GroupProperties extends RaftProperties {
-    /** Nearly the longest time that Ratis can sleep. */
+    /** The election timeout of a listener: close to the longest sleep that Ratis supports. */
     private static final TimeDuration LISTENER_TIMEOUT = TimeDuration.valueOf(20, TimeUnit.DAYS);
 
     private static final Set<String> FIRST_TIMEOUTS = Set.of(
             RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MIN_KEY,
             RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MAX_KEY);
 
-    /** Added to each entry in the file: its length, 4 bytes, and its CRC, 4 bytes. */
+    /** The per-entry framing in a log file: a 4-byte length and a 4-byte CRC. */
     private static final int FRAME_BYTES = 8;
-    /** Upper limit of what Ratis adds to a command: its position and the request. */
+    /** An upper bound for the bytes that Ratis adds to a command: term, index and request metadata. */
     public static final int ENTRY_OVERHEAD_BYTES = 4 << 10;
 
     /** Size of the largest command of the group that the current thread is opening. */
     private static final ThreadLocal<Integer> MAX_COMMAND = new ThreadLocal<>();
-    /** The size of the buffer that the current thread is allocating. Ratis next reads the entry limit to check it. */
+    /**
+     * The size of the write buffer that the current thread is allocating. Ratis checks it against the entry limit in
+     * its next read of a size property.
+     */
     private static final ThreadLocal<SizeInBytes> BUFFER_SIZE = new ThreadLocal<>();
 
     /**
@@ -47,7 +50,10 @@ public final class GroupProperties extends RaftProperties {
         MAX_COMMAND.set(maxCommandBytes);
     }
 
-    /** Election timers call this before each sleep. A listener's timer always reads the first-election timeout. */
+    /**
+     * Overrides the election timeout of listeners. An election timer reads its timeout before each sleep, and a
+     * listener's timer always reads the first-election timeout.
+     */
     @Override
     public TimeDuration getTimeDuration(String name, TimeDuration defaultValue, TimeUnit defaultUnit) {
         return FIRST_TIMEOUTS.contains(name) && ListenerTimers.isListenerTimer()

@@ -22,7 +22,10 @@ public final class PeerIds {
         return Integer.parseInt(peer.toString().substring(1));
     }
 
-    /** All peers have the same priority: with different ones Ratis would not transfer leadership to every member. */
+    /**
+     * Builds a Ratis group. All peers have the same priority, because Ratis would refuse to transfer leadership to a
+     * peer with a lower one.
+     */
     public static RaftGroup group(UUID groupId, List<RaftMember> members) {
         return RaftGroup.valueOf(
                 RaftGroupId.valueOf(groupId),
@@ -30,8 +33,8 @@ public final class PeerIds {
     }
 
     /**
-     * The group as seen by a node that is to join it. The node does not vote until an entry of the group's log makes it
-     * a voter.
+     * Builds the initial configuration for a joining node, which starts as a listener. It does not vote until a
+     * configuration entry makes it a voter.
      */
     public static RaftGroup groupToJoin(UUID groupId, List<RaftMember> voters, RaftMember joining) {
         Stream<RaftPeer> others = voters.stream()

@@ -15,7 +15,7 @@ public record Proposal(ByteString command, ByteString data) implements Message {
         return new Proposal(Bytes.share(command), Bytes.share(data));
     }
 
-    /** A proposal from another node has only a command. */
+    /** Converts a Ratis message. A proposal forwarded by another node has a command but no data. */
     public static Proposal of(Message message) {
         return message instanceof Proposal p ? p : new Proposal(message.getContent(), ByteString.EMPTY);
     }

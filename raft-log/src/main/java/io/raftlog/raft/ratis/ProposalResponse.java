@@ -7,7 +7,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
 /**
- * A node's response to a command that another node forwarded to it. The first byte is the kind; the rest depends on it.
+ * A node's response to a command that another node forwarded to it. It is encoded as a type byte followed by a
+ * type-specific payload.
  */
 sealed interface ProposalResponse {
     /** The command was committed and applied; {@code reply} is the state machine's reply. */
@@ -37,7 +38,11 @@ sealed interface ProposalResponse {
         return ByteString.copyFrom(new byte[] {1});
     }
 
-    /** Throws {@link IllegalArgumentException} on invalid bytes. */
+    /**
+     * Decodes a response.
+     *
+     * @throws IllegalArgumentException if the bytes are malformed
+     */
     static ProposalResponse decode(ByteString encoded) {
         ByteBuffer bytes = encoded.asReadOnlyByteBuffer();
         int kind = bytes.hasRemaining() ? bytes.get() : -1;

@@ -35,8 +35,8 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * Proposes to a group wherever its leader is: tries the members one after the other, follows leader hints, and retries
- * until the deadline.
+ * Routes a proposal to its group's leader. It tries the members in turn, follows leader hints, and retries until the
+ * deadline.
  *
  * <p>Thread-safe.
  */
@@ -51,7 +51,7 @@ public final class ProposalRouter {
     private final ClientId clientId = ClientId.randomId();
     private final AtomicLong callIds = new AtomicLong();
     private final Map<UUID, Integer> lastLeaders = new ConcurrentHashMap<>();
-    /** Runs retries: trying the next member may block while it connects. */
+    /** Runs retries on a separate thread, because connecting to the next member may block. */
     private final ScheduledExecutorService retries;
 
     private volatile boolean closed;
@@ -63,8 +63,8 @@ public final class ProposalRouter {
     }
 
     /**
-     * Fails with {@link ProposalRejectedException} if the command had no effect. After any other failure the outcome is
-     * unknown.
+     * Submits a command to the group's leader. The future fails with {@link ProposalRejectedException} if the command
+     * had no effect. After any other failure, the outcome is unknown.
      */
     public CompletableFuture<ByteBuffer> submit(
             UUID groupId, List<RaftMember> members, ByteBuffer command, Duration timeout) {
@@ -153,7 +153,10 @@ public final class ProposalRouter {
         private final ByteBuffer command;
         private final long deadlineNanos;
         private final CompletableFuture<ByteBuffer> result = new CompletableFuture<>();
-        /** Leader hints followed in a row without a pause; limited, because members may disagree. */
+        /**
+         * The number of consecutive leader hints followed without backoff. It is limited, because hints may form a
+         * cycle.
+         */
         private int hintsFollowed;
         /** Whether an attempt ended with an unknown outcome. */
         private volatile boolean maybeAppended;
@@ -230,7 +233,7 @@ public final class ProposalRouter {
             }
         }
 
-        /** The leader named in the hint, for a leader that is missing from the caller's list of members. */
+        /** Builds a member from a leader hint, for a leader that is not in the caller's member list. */
         private Optional<RaftMember> hintedMember(ProposalResponse.NotLeader hint) {
             return hint.leaderId() == 0 || hint.leaderAddress().isEmpty()
                     ? Optional.empty()

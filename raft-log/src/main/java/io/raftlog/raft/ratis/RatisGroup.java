@@ -35,7 +35,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group's handle on top of its Ratis division.
+ * Implements {@link RaftGroupHandle} with a Ratis division, which is Ratis' term for one replica of a group.
  *
  * <p>Thread-safe.
  */
@@ -80,7 +80,7 @@ public final class RatisGroup implements RaftGroupHandle {
         logWriter = LogWriterSignal.replaceIn(division());
     }
 
-    /** The group is about to close: wakes threads that wait for work in it. */
+    /** Wakes the log writer thread, because the group is about to close. */
     public void closes() {
         LogWriterSignal waiting = logWriter;
         if (waiting != null) {
@@ -148,7 +148,7 @@ public final class RatisGroup implements RaftGroupHandle {
         return entry.equals(openDivision().getRaftLog().getTermIndex(entry.getIndex()));
     }
 
-    /** Whether the group may have closed because this node was removed from it. */
+    /** Whether this node may have been removed from the group, which would explain why the group closed. */
     public boolean wasRemoved() {
         return wasRemoved(server, openDivision());
     }
@@ -177,7 +177,10 @@ public final class RatisGroup implements RaftGroupHandle {
         transport().announceCommit(groupId, index);
     }
 
-    /** Whether a majority has voted for this replica in the term, judging by the replies that this node received. */
+    /**
+     * Whether a majority voted for this replica in the given term, according to the vote replies that this node
+     * received.
+     */
     public boolean isElected(long term) {
         return transport().isElected(openDivision(), term);
     }
@@ -214,7 +217,10 @@ public final class RatisGroup implements RaftGroupHandle {
         }
     }
 
-    /** Only a rejection by the state machine, under the log's lock, proves that the entry was never appended. */
+    /**
+     * Converts a failed reply to an exception. Only a rejection by the state machine guarantees that the entry was not
+     * appended, so only that becomes a {@link ProposalRejectedException}.
+     */
     static RaftClientReply requireSuccess(RaftClientReply reply) {
         if (reply.isSuccess()) {
             return reply;
@@ -270,7 +276,8 @@ public final class RatisGroup implements RaftGroupHandle {
         var rpc = info.getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
         long[] match = info.getFollowerMatchIndices();
         var followers = new ArrayList<RaftGroupStatus.Follower>();
-        // Both lists are in the order of the leader's appenders. They are empty or null if it has just stepped down.
+        // Both lists are ordered like the leader's appenders. They may be empty or null if the leader has just stepped
+        // down.
         for (int i = 0; i < rpc.size() && match != null && i < match.length; i++) {
             followers.add(new RaftGroupStatus.Follower(
                     PeerIds.nodeId(RaftPeerId.valueOf(rpc.get(i).getId().getId())),

@@ -18,17 +18,17 @@ import org.slf4j.LoggerFactory;
 /**
  * Reads the progress of a Raft server's groups.
  *
- * @param closingExpected whether a group may be closed
+ * @param closingExpected whether a group is being closed on purpose; such groups are skipped
  */
 public record GroupProgressReader(RaftServer server, Predicate<UUID> closingExpected) {
     private static final Logger LOG = LoggerFactory.getLogger(GroupProgressReader.class);
 
     /**
-     * All groups that are open, or were closed unexpectedly. Waits for the lock of each running replica: if a lock is
-     * never released, this hangs, and the watchdog's second thread notices. A hung replica might have no work left
-     * whose lack of progress would show.
+     * Returns the progress of all groups that are open or were closed unexpectedly. Also acquires the lock of each
+     * running replica, to detect a deadlock even in an idle group: this method then hangs, which the watchdog's
+     * supervisor thread notices.
      *
-     * @param onGroupChecked called between two groups
+     * @param onGroupChecked called once per group
      */
     public List<GroupProgress> read(Runnable onGroupChecked) {
         List<GroupProgress> progress = new ArrayList<>();
@@ -46,7 +46,7 @@ public record GroupProgressReader(RaftServer server, Predicate<UUID> closingExpe
         return progress;
     }
 
-    /** Empty if the group is still being opened. */
+    /** Returns the group's progress, or empty if the group is still opening or this node was removed from it. */
     private Optional<GroupProgress> progressOf(RaftGroupId id) throws IOException {
         RaftServer.Division division = server.getDivision(id);
         LifeCycle.State state = division.getInfo().getLifeCycleState();
@@ -72,7 +72,7 @@ public record GroupProgressReader(RaftServer server, Predicate<UUID> closingExpe
 
     private static GroupProgress of(UUID group, RaftServer.Division division) {
         RaftLog log = division.getRaftLog();
-        // Read each index before the index that bounds it, so that it never appears to be ahead of its bound.
+        // Read the indexes from lowest to highest, so that applied never exceeds committed, nor flushed the last index.
         long applied = division.getInfo().getLastAppliedIndex();
         long committed = log.getLastCommittedIndex();
         long flushed = log.getFlushIndex();

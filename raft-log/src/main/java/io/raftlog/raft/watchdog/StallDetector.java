@@ -9,13 +9,13 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Compares the progress of a node's Raft groups between periodic checks. It counts checks, not time, so a suspended
- * process causes no false alarm.
+ * Detects stalled Raft groups by comparing their progress between periodic checks. It counts checks rather than elapsed
+ * time, so a suspended process causes no false alarm.
  *
  * <p>Confined to one thread.
  */
 final class StallDetector {
-    /** Indexes that must advance while there is work. */
+    /** The kinds of pending work that can stall. */
     private enum Work {
         WRITE("entries are in the Raft log's queue, and none reaches the disk"),
         APPLY("entries are committed, and none is applied");
@@ -31,15 +31,18 @@ final class StallDetector {
 
     /**
      * @param checks the number of consecutive checks that found the task at this index
-     * @param allowed the largest limit that applied at any of these checks. The limit shrinks as other groups are
-     *     served, but the group served last has waited for all of them
+     * @param allowed the highest stall threshold seen during these checks. The current threshold falls as the backlog
+     *     drains, which would be unfair to the group that is served last
      */
     private record LastSeen(long index, int checks, int allowed) {}
 
-    /** Why the process must be halted. */
+    /** A detected stall, which requires halting the process. */
     record Stall(UUID group, String reason) {}
 
-    /** How many waiting groups even a busy machine serves per check; a stalled group may just be queued behind them. */
+    /**
+     * The minimum number of groups that a busy machine is assumed to serve between two checks. The stall threshold
+     * grows with the backlog at this rate.
+     */
     private static final int GROUPS_SERVED_PER_CHECK = 10;
 
     private final int maxStalledChecks;
@@ -49,8 +52,8 @@ final class StallDetector {
     private int checksWithoutProgress;
 
     /**
-     * @param maxStalledChecks the number of checks without progress that counts as a stall; more while other groups
-     *     make progress
+     * @param maxStalledChecks the number of checks without progress that counts as a stall; the threshold is higher
+     *     while other groups make progress
      */
     StallDetector(int maxStalledChecks) {
         this.maxStalledChecks = maxStalledChecks;
@@ -65,7 +68,8 @@ final class StallDetector {
         for (GroupProgress progress : groups) {
             if (progress.closed()) {
                 closed.add(progress.group());
-                // A group that is being removed is gone at the next check.
+                // Report a closed group only on its second check, because a group that is being removed is gone by
+                // then.
                 if (closedBefore.contains(progress.group())) {
                     stall = Optional.of(new Stall(progress.group(), "a group was closed unexpectedly"));
                 }
@@ -112,7 +116,10 @@ final class StallDetector {
         return !group.paused() && group.appliedIndex() < group.commitIndex();
     }
 
-    /** How many checks in a row have found the task at this index, if they are too many; otherwise 0. */
+    /**
+     * Records the task's current index. Returns the number of consecutive checks without progress if it exceeds the
+     * threshold, otherwise 0.
+     */
     private int stalledFor(Task task, long index, int allowed, Set<Task> seen) {
         seen.add(task);
         LastSeen before = lastSeen.get(task);

@@ -16,9 +16,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Halts the process if one of its Raft groups has stopped working silently: Ratis has closed it, or it no longer writes
- * or applies entries. Such a node would look healthy, and could lead.
+ * or applies entries. Such a node would otherwise look healthy, and could remain the leader.
  *
- * <p>One thread checks the groups. If a lock is never released, that thread hangs, so a second thread watches it.
+ * <p>A checker thread inspects the groups. A deadlock would hang it, so a supervisor thread monitors the checker.
  *
  * <p>Thread-safe.
  */
@@ -36,16 +36,16 @@ public final class Watchdog implements AutoCloseable {
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-watchdog"));
     private final ScheduledExecutorService supervisor =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-watchdog-watch"));
-    /** Counts the groups and checks that the first thread has completed. */
+    /** A progress counter that the checker thread increments after each group and each check. */
     private final AtomicLong completed = new AtomicLong();
 
-    // Used by the second thread only.
+    // These fields are used only by the supervisor thread.
     private long lastCompleted = -1;
     private int secondsWithoutProgress;
 
     /**
-     * @param groups reads the progress of this node's groups, except those that are expected to close. It must run its
-     *     argument after each group, because checking a thousand busy groups may take long
+     * @param groups reads the progress of this node's groups, except those that are expected to close. It must run the
+     *     given callback for each group to signal progress, because checking a thousand busy groups may take long
      */
     public Watchdog(Function<Runnable, List<GroupProgress>> groups, FailStop failStop) {
         this(groups, failStop, STALL_TIMEOUT_SECONDS);
@@ -86,7 +86,7 @@ public final class Watchdog implements AutoCloseable {
     }
 
     private static void repeat(ScheduledExecutorService thread, Runnable task) {
-        // A scheduled task that throws is never run again.
+        // Catch exceptions, because the executor never reruns a periodic task that has thrown.
         Runnable guarded = () -> {
             try {
                 task.run();
@@ -94,7 +94,7 @@ public final class Watchdog implements AutoCloseable {
                 LOG.warn("the watchdog's check failed; will retry", e);
             }
         };
-        // Use a fixed delay, not a fixed rate, so that runs missed during a pause of the process are not made up for.
+        // Use a fixed delay rather than a fixed rate, so that a process pause is not followed by a burst of checks.
         thread.scheduleWithFixedDelay(
                 guarded, CHECK_INTERVAL.toMillis(), CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }

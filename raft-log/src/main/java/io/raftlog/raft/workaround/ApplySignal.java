@@ -6,16 +6,14 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.AwaitForSignal;
 
 /**
- * Signals to the thread that applies a group's entries that more are committed. Replaces Ratis' own signal.
+ * Wakes a group's apply thread when new entries are committed. Replaces Ratis' own signal.
  *
  * <p>Defect: a signal between the thread's check and its wait is lost, so that entries are applied up to 100 ms late
  * and the thread polls ten times a second.
  * Ratis 3.3.0 · Upstream: none found · Test: {@code QuietThreadsTest}
  */
 public final class ApplySignal extends AwaitForSignal {
-    /**
-     * Every event that the thread waits for is signalled. If Ratis ever misses one, the thread notices after this time.
-     */
+    /** The maximum wait, as a safety net in case Ratis ever fails to signal an event. */
     private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final LatchedSignal latch = new LatchedSignal();
@@ -25,8 +23,8 @@ public final class ApplySignal extends AwaitForSignal {
     }
 
     /**
-     * Replaces the signal from the division's next wait on; does nothing if it was replaced already. The present wait
-     * ends by itself within 100 ms, and then the thread checks once more for committed entries.
+     * Installs this signal in the division, unless it is already installed. A wait on the old signal times out within
+     * 100 ms, after which the thread rechecks for committed entries.
      */
     public static void replaceIn(RaftServer.Division division) {
         try {

@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes something that may never finish closing, and waits for it for a limited time.
+ * Runs a close operation with a timeout, because closing may deadlock.
  *
  * <p>Defect: a Raft log is closed under its write lock and waits for the thread that evicts its cache, which may wait
  * for the same lock.

@@ -17,9 +17,10 @@ import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Counts what Ratis reports about itself, without latencies. Ratis finds this class as a service.
+ * A metrics backend for Ratis that keeps counters but measures no latencies. Ratis loads it through
+ * {@code ServiceLoader}.
  *
- * <p>Defect: several latencies are sampled for every entry, a tenth of a node's CPU under load.
+ * <p>Defect: Ratis samples several latencies for every entry, which costs a tenth of a node's CPU under load.
  * Ratis 3.3.0 · Upstream: none found · Test: {@code CountingMetricsTest}
  *
  * <p>Thread-safe.
@@ -36,7 +37,7 @@ public final class CountingMetrics extends MetricRegistries {
             this.info = info;
         }
 
-        /** Counts calls, not durations. */
+        /** Returns a timer that counts its calls but does not measure durations. */
         @Override
         public Timekeeper timer(String name) {
             LongCounter count = counter(name);
@@ -57,7 +58,7 @@ public final class CountingMetrics extends MetricRegistries {
             return counters.remove(name) != null;
         }
 
-        /** Ignored: only reporters read gauges, and there are none. */
+        /** Does nothing, because gauges are read only by reporters and none are configured. */
         @Override
         public <T> void gauge(String name, Supplier<Supplier<T>> gauge) {}
 

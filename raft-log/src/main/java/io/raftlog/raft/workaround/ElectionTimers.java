@@ -18,7 +18,10 @@ import org.apache.ratis.server.RaftServer;
 public final class ElectionTimers {
     private static final String SERVER = "org.apache.ratis.server.impl.RaftServerImpl";
     private static final String REASON = "org.apache.ratis.server.impl.FollowerState$UpdateType";
-    /** The only update type without side effects: the others start or end an operation that delays elections. */
+    /**
+     * The only {@code FollowerState.UpdateType} without side effects. The other types start or end an operation that
+     * delays elections.
+     */
     private static final String UPDATE_TYPE = "REQUEST_VOTE";
 
     private final MethodHandle updateLastRpcTime;
@@ -27,7 +30,11 @@ public final class ElectionTimers {
         this.updateLastRpcTime = updateLastRpcTime;
     }
 
-    /** Throws if this version of Ratis is not supported. */
+    /**
+     * Looks up the Ratis internals.
+     *
+     * @throws IllegalStateException if this version of Ratis is not supported
+     */
     public static ElectionTimers create() {
         try {
             Class<?> server = Class.forName(SERVER);
@@ -43,7 +50,7 @@ public final class ElectionTimers {
         }
     }
 
-    /** Returns false if the replica is not a follower. */
+    /** Resets the replica's election timer. Returns false if the replica is not a follower. */
     public boolean postpone(RaftServer.Division replica) {
         try {
             return ((Optional<?>) updateLastRpcTime.invokeExact(replica)).isPresent();

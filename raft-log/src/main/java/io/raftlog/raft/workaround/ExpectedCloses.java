@@ -6,16 +6,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 /**
- * The groups that are closed on request. Any other group that closes has failed.
+ * Tracks the groups that are being closed deliberately, so that any other close can be treated as a failure.
  *
- * <p>Defect: a group that failed is closed without a notice.
+ * <p>Defect: Ratis closes a failed group without any notification.
  * Ratis 3.3.0 · Upstream: none found · Test: {@code UnexpectedCloseTest}
  *
  * <p>Thread-safe.
  */
 public final class ExpectedCloses {
     private final Set<UUID> groups = ConcurrentHashMap.newKeySet();
-    /** Groups whose files are deleted as well. */
+    /** The groups that are being deleted, not just closed. */
     private final Set<UUID> deleted = ConcurrentHashMap.newKeySet();
 
     private volatile boolean all;
@@ -24,19 +24,21 @@ public final class ExpectedCloses {
         groups.add(groupId);
     }
 
-    /** The group is about to be closed and deleted. */
+    /** Records that the group is about to be closed and deleted. */
     public void expectDeletion(UUID groupId) {
         deleted.add(groupId);
         groups.add(groupId);
     }
 
-    /** The group must stay open from now on, unless the whole server closes. */
+    /**
+     * Withdraws the expectation, so that a later close of the group counts as a failure unless the whole server closes.
+     */
     public void cancelExpectation(UUID groupId) {
         groups.remove(groupId);
         deleted.remove(groupId);
     }
 
-    /** The server is about to close. */
+    /** Records that the whole server is about to close. */
     public void expectAll() {
         all = true;
     }
@@ -49,7 +51,7 @@ public final class ExpectedCloses {
         return all || groups.contains(groupId);
     }
 
-    /** Whether any group that matches the predicate is being deleted: a failed write to such a group loses nothing. */
+    /** Whether any group that matches the predicate is being deleted. A failed write to such a group is harmless. */
     boolean expectsDeletionOf(Predicate<UUID> group) {
         return deleted.stream().anyMatch(group);
     }

@@ -6,8 +6,8 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * The votes that this node's replica of one group received, in the latest term in which it received any. A new leader
- * is checked against them.
+ * Records the votes granted to this node's replica of a group in its most recent election, to verify that a new leader
+ * was really elected.
  *
  * <p>Defect: an election does not hold its replica's lock, so an outdated election can make the replica leader of a
  * later term without votes.
@@ -19,7 +19,7 @@ public final class GrantedVotes {
     private final Set<RaftPeerId> voters = new HashSet<>();
     private long term = -1;
 
-    /** A member has voted for this replica. */
+    /** Records a vote granted to this replica. Votes of earlier terms are ignored. */
     public synchronized void add(long electionTerm, RaftPeerId voter) {
         if (electionTerm > term) {
             term = electionTerm;

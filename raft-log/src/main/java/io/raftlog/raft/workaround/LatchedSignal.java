@@ -5,8 +5,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Wakes a thread. A signal that comes while the thread does not wait is kept, and ends its next wait at once. Many
- * signals are kept as one.
+ * A wake-up signal that is never lost. A signal sent while no thread is waiting ends the next wait immediately.
+ * Multiple pending signals are coalesced.
  *
  * <p>Part of {@link ApplySignal}. Thread-safe.
  */

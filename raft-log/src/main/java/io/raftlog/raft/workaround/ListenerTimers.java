@@ -6,14 +6,14 @@ import java.util.function.BooleanSupplier;
 import org.apache.ratis.protocol.RaftGroupMemberId;
 
 /**
- * The election timers of replicas that are listeners until they have joined their group. Such a timer has nothing to
- * do, and must not wake.
+ * Identifies the election timer threads of listeners (replicas that are still joining their group), so that these
+ * timers can be kept asleep.
  *
  * <p>Defect: a listener that becomes a voter holds its lock and waits for its timer's thread, which may wait for the
  * same lock.
  * Ratis 3.3.0 · Upstream: caused by RATIS-2378, no fix found · Test: {@code PromotedListenerTest}
  *
- * <p>A timer's thread is known only by its name, which begins with that of its replica. Thread-safe.
+ * <p>A timer thread can be identified only by its name, which begins with the replica's id. Thread-safe.
  */
 public final class ListenerTimers {
     private static final String TIMER = "-FollowerState";
@@ -22,10 +22,10 @@ public final class ListenerTimers {
     private ListenerTimers() {}
 
     /**
-     * Call this when the replica is opened, before its timer starts.
+     * Registers a replica. Must be called when the replica is opened, before its timer starts.
      *
-     * @param listening whether it is a listener now; called repeatedly
-     * @return to be run when the replica has closed
+     * @param listening whether the replica is currently a listener; called repeatedly
+     * @return an action that unregisters the replica, to be run after it has closed
      */
     public static Runnable opened(RaftGroupMemberId replica, BooleanSupplier listening) {
         String timer = replica + TIMER;

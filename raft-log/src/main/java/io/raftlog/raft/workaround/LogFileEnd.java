@@ -3,7 +3,7 @@ package io.raftlog.raft.workaround;
 import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
- * Ends the file that a group's Raft log is appended to, as Ratis does when the file is full or the term changes.
+ * Rolls the open segment of a group's Raft log, as Ratis does when the file is full or the term changes.
  *
  * <p>Defect: Ratis rolls a file by the size of its entries alone, although they can refer to gigabytes of data, and
  * only closed files are purged.

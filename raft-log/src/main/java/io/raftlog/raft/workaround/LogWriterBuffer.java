@@ -13,10 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The buffer through which a group's entries pass on their way to the Raft log.
+ * Replaces the write buffer of a group's Raft log with a lazily allocated one.
  *
  * <p>Defect: Ratis allocates direct memory for the longest possible entry in each group, 132 KiB for a partition, and
- * fills it with zeros. So an idle replica occupies all of it.
+ * fills it with zeros. The memory is therefore resident even for an idle replica.
  * Ratis 3.3.0 · Upstream: none found · Test: {@code RaftHostTest}
  *
  * <p>The replacement has the same size, but the operating system gives it memory page by page, when a page is first
@@ -28,10 +28,10 @@ final class LogWriterBuffer {
     private LogWriterBuffer() {}
 
     /**
-     * Call this on the thread that writes the log, which is the only one to use the buffer.
+     * Replaces the writer's buffer. Must be called on the log writer thread, which is the buffer's only user.
      *
      * @param writer Ratis' log writer
-     * @return false if the buffer has content
+     * @return false if the buffer is not empty, in which case the caller must retry later
      */
     static boolean replaceIn(Object writer) throws ReflectiveOperationException {
         ByteBuffer before = (ByteBuffer) RatisInternals.get(writer, "writeBuffer");
@@ -65,7 +65,7 @@ final class LogWriterBuffer {
         Path file = Files.createTempFile(directory, "raftlog", ".buffer");
         try (FileChannel channel = FileChannel.open(
                 file, StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE)) {
-            // What is written to a private mapping never reaches the file, which is deleted here already.
+            // Writes to a private mapping never reach the file, which has already been unlinked.
             return channel.map(MapMode.PRIVATE, 0, bytes);
         }
     }

@@ -7,22 +7,26 @@ import java.util.concurrent.locks.Lock;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Lets the thread that writes a group's Raft log wait for work.
+ * Replaces the condition on which a group's Raft log writer thread waits for work.
  *
- * <p>In Ratis 3.3.0 that thread polls once a second whether its group is closing. So it wakes in every idle group, and
- * closing a group waits for the next poll. Here it sleeps until there is work, or its group closes.
+ * <p>In Ratis 3.3.0 the thread polls once a second to check whether its group is closing. It therefore wakes up in
+ * every idle group, and closing a group has to wait for the next poll. With this condition the thread sleeps until
+ * there is work or its group closes.
  */
-// The caller has the loop around the wait.
+// Ratis calls the await methods in a loop.
 @SuppressWarnings("WaitNotInLoop")
 public final class LogWriterSignal implements Condition {
     private static final long WHILE_OPEN_NANOS = TimeUnit.MINUTES.toNanos(1);
-    /** The group starts to close shortly before the thread must exit, so the thread polls from then on. */
+    /**
+     * The wait timeout while the group is closing. The thread must poll then, because its stop flag is set shortly
+     * after the wake-up signal.
+     */
     private static final long WHILE_CLOSING_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final Object writer;
     private final Condition work;
     private final Lock lock;
-    /** Guarded by the lock. */
+    /** Guarded by {@link #lock}. */
     private boolean closing;
     /** Used by the writing thread only. */
     private boolean bufferReplaced;
@@ -33,7 +37,9 @@ public final class LogWriterSignal implements Condition {
         this.lock = lock;
     }
 
-    /** Replaces the condition from the division's next wait on; its signals stay the same. */
+    /**
+     * Wraps the log writer's condition, unless it is already wrapped. Signals are forwarded to the original condition.
+     */
     public static LogWriterSignal replaceIn(RaftServer.Division division) {
         try {
             Object writer = RatisInternals.get(division.getRaftLog(), "fileLogWorker");
@@ -63,7 +69,10 @@ public final class LogWriterSignal implements Condition {
         }
     }
 
-    /** Returns, as if after a timeout, when there is work or the thread may have to end. */
+    /**
+     * Waits until there is work or the group is closing. Always returns 0, which Ratis treats as a timeout and rechecks
+     * its state.
+     */
     @Override
     public long awaitNanos(long nanos) throws InterruptedException {
         replaceBuffer();

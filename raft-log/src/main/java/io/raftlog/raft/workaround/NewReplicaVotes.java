@@ -19,7 +19,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 public final class NewReplicaVotes {
     private final Set<RaftGroupId> neverOpenBefore = ConcurrentHashMap.newKeySet();
 
-    /** Call this before a group is opened. */
+    /** Records whether the group's replica is new. Must be called before the group is opened. */
     public void opens(RaftGroupId group, ReplicaHistory history) {
         if (history == ReplicaHistory.NEW) {
             neverOpenBefore.add(group);
@@ -28,12 +28,15 @@ public final class NewReplicaVotes {
         }
     }
 
-    /** If the group is opened again, its replica is not new any more. */
+    /** Forgets that the group's replica was new, because it may have held entries by the time it is reopened. */
     public void closed(RaftGroupId group) {
         neverOpenBefore.remove(group);
     }
 
-    /** The reply of this node's replica to a request for its vote, as it may be sent. */
+    /**
+     * Returns the vote reply to send. If the replica is new and its log is empty, the last entry is removed from the
+     * reply.
+     */
     public RequestVoteReplyProto reply(RaftGroupId group, RequestVoteReplyProto reply) {
         boolean empty = reply.getLastEntry().getTerm() == 0;
         return empty && neverOpenBefore.contains(group)

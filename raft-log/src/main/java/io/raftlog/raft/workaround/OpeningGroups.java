@@ -8,12 +8,12 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.util.ProtoUtils;
 
 /**
- * The groups that are being added to the running server. No calls are forwarded for them.
+ * Tracks the groups that are being added to the running server, so that incoming RPCs for them can be rejected.
  *
- * <p>Defect: if a call makes a replica a follower before its group has started, the group never starts until the
+ * <p>Defect: if an RPC makes a replica a follower before its group has started, the group never starts until the
  * process is restarted.
- * Ratis 3.3.0 · Upstream: RATIS-2149 and RATIS-2172 for similar cases, none found for this one ·
- * Test: {@code OpeningGroupsTest}
+ * Ratis 3.3.0 · Upstream: RATIS-2149 and RATIS-2172 for similar cases, none found for this one · Test:
+ * {@code OpeningGroupsTest}
  *
  * <p>Thread-safe.
  */

@@ -44,7 +44,7 @@ public final class ProposalPermits extends ResourceSemaphore {
         }
     }
 
-    /** Empty if the replica is not the leader. */
+    /** Returns the semaphores that limit the leader's pending requests, or empty if the replica is not the leader. */
     static Optional<Group> limitsOf(RaftServer.Division division) throws ReflectiveOperationException {
         if (!(RatisInternals.call(RatisInternals.get(division, "role"), "getLeaderState") instanceof Optional<?> leader)
                 || leader.isEmpty()) {
@@ -59,7 +59,8 @@ public final class ProposalPermits extends ResourceSemaphore {
         try {
             permits.release(count);
         } catch (IllegalStateException e) {
-            // Only closing the semaphore makes the count negative, and that happens before isClosed() returns true.
+            // Ignore the failure if the semaphore is being closed. Closing makes the count negative before isClosed()
+            // returns true, so the count is checked instead.
             if (permits.availablePermits() >= 0) {
                 throw e;
             }

@@ -7,15 +7,15 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Whether this node's replica and others are a majority of the voters, and during a membership change also of the
- * former voters.
+ * Checks whether this replica and a set of other members form a quorum. During joint consensus, they must be a majority
+ * of both the old and the new voters.
  *
  * <p>Part of {@link GrantedVotes}.
  */
 public final class Quorum {
     private Quorum() {}
 
-    /** @param others members that agree; those without a vote are ignored */
+    /** @param others the other members that agree; non-voters are ignored */
     public static boolean isReached(RaftServer.Division division, Set<RaftPeerId> others) {
         var members = division.getRaftConf();
         return isReached(division, others, members.getCurrentPeers())

@@ -26,7 +26,11 @@ public final class RatisCandidate {
         this.changeToCandidate = changeToCandidate;
     }
 
-    /** Throws if this version of Ratis is not supported. */
+    /**
+     * Looks up the Ratis internals.
+     *
+     * @throws IllegalStateException if this version of Ratis is not supported
+     */
     public static RatisCandidate create() {
         try {
             Class<?> server = Class.forName(SERVER);
@@ -42,8 +46,8 @@ public final class RatisCandidate {
     }
 
     /**
-     * Starts an election in a higher term without a pre-vote; used when the leader is suspected. Returns whether it
-     * started.
+     * Starts an election in a higher term without a pre-vote, for use when the leader is suspected to have failed.
+     * Returns whether the election was started.
      */
     public boolean startElection(RaftServer.Division division) {
         synchronized (division) {
@@ -52,8 +56,8 @@ public final class RatisCandidate {
     }
 
     /**
-     * If no leader is known, starts a pre-vote (Raft dissertation §9.6). The term changes only after that. Returns
-     * whether it started.
+     * Starts a pre-vote (Raft dissertation §9.6) if no leader is known, and returns whether it was started. The term
+     * increases only if the pre-vote succeeds.
      */
     public boolean startElectionIfLeaderless(RaftServer.Division division) {
         synchronized (division) {

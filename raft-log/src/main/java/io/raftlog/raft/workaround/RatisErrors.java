@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Stops the node when Ratis logs a failed write that it does not report otherwise.
  *
- * <p>Defect: the exception of the last forced write of a log file is dropped when the file is closed, and the entries
- * count as on disk.
+ * <p>Defect: if the final force of a log file fails while the file is closed, Ratis swallows the exception and treats
+ * the entries as durable.
  * Ratis 3.3.0 · Upstream: none found · Test: {@code RatisErrorsTest}
  */
 public final class RatisErrors extends AppenderBase<ILoggingEvent> implements AutoCloseable {
@@ -26,9 +26,9 @@ public final class RatisErrors extends AppenderBase<ILoggingEvent> implements Au
     private static final List<String> LOGGERS = List.of(
             "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream",
             "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogWorker",
-            // This class writes the file with the group's members.
+            // RaftStorage writes the membership file.
             "org.apache.ratis.server.storage.RaftStorage",
-            // This class writes a candidate's term and vote. It logs other failures too, see isLostWrite.
+            // LeaderElection writes a candidate's term and vote. It also logs unrelated failures; see isLostWrite.
             "org.apache.ratis.server.impl.LeaderElection");
 
     private final String threads;
@@ -43,10 +43,10 @@ public final class RatisErrors extends AppenderBase<ILoggingEvent> implements Au
     }
 
     /**
-     * Listens until closed.
+     * Halts the node on a lost write, until the returned handle is closed.
      *
-     * @param threads prefix of this server's thread names: the process may have other servers
-     * @param closes groups that are being closed: a failed write to them may lose nothing
+     * @param threads the prefix of this server's thread names, which distinguishes it from other servers in the process
+     * @param closes the groups that are being closed deliberately, whose failed writes may be harmless
      */
     public static AutoCloseable haltOn(String threads, FailStop failStop, ExpectedCloses closes) {
         if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
@@ -72,8 +72,8 @@ public final class RatisErrors extends AppenderBase<ILoggingEvent> implements Au
     }
 
     /**
-     * A leader's call or an election may still be running when its group is deleted, and then find no directory.
-     * Messages name a group by its directory, either by the name on disk or as Ratis prints it.
+     * Whether the message is about a group that is being deleted, where an in-flight RPC or election may find the
+     * directory gone. A message contains either the group's UUID or Ratis' short form of its id.
      */
     private boolean mentionsDeletedGroup(String message) {
         return closes.expectsDeletionOf(group -> message.contains(group.toString())

@@ -37,10 +37,11 @@ final class RatisInternals {
     }
 
     /**
-     * Replaces a field's value by our own part, unless that was done before. Threads may use the old value for a while.
+     * Replaces a field's value, unless it is already an instance of {@code type}. Other threads may use the old value
+     * for a while.
      *
-     * @param factory creates the new part from the old one
-     * @return the part that is there now
+     * @param factory creates the new value from the old one
+     * @return the field's current value
      */
     static <T> T replace(Object owner, String name, Class<T> type, Function<Object, T> factory)
             throws ReflectiveOperationException {

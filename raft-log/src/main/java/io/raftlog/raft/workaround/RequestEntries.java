@@ -6,11 +6,11 @@ import org.apache.ratis.util.DataQueue;
 import org.apache.ratis.util.SizeInBytes;
 
 /**
- * The entries of one request to a follower: up to 2 MiB together, or a single larger one.
+ * Buffers the entries of one AppendEntries request: up to 2 MiB in total, or a single larger entry.
  *
- * <p>Ratis 3.3.0 has one limit for the largest entry and for all that is sent at a time. With room for the largest
- * record batch, a follower that lacks entries would get requests of 16 MiB, and the heartbeats of other groups would
- * wait behind each request.
+ * <p>Ratis 3.3.0 uses the same limit for the size of an entry and of a request. With that limit sized for the largest
+ * record batch, a lagging follower would get requests of 16 MiB, and the heartbeats of other groups would wait behind
+ * each request.
  *
  * <p>Confined to the thread of its appender.
  */
@@ -18,11 +18,11 @@ public final class RequestEntries extends DataQueue<EntryWithData> {
     public static final int MAX_BYTES = 2 << 20;
 
     RequestEntries(Object appender) {
-        // A larger entry counts as a full request, so it fits into an empty one.
+        // Cap an entry's size at the limit, so that an oversized entry still fits into an empty request.
         super(appender, SizeInBytes.valueOf(MAX_BYTES), 0, entry -> Math.min(MAX_BYTES, entry.getSerializedSize()));
     }
 
-    /** To be called before the appender starts. */
+    /** Replaces the appender's buffer. Must be called before the appender starts. */
     public static void replaceIn(LogAppenderBase appender) {
         try {
             RatisInternals.replace(

@@ -20,7 +20,7 @@ public record SavedVote(Vote vote, Optional<ByteString> members, boolean members
     private static final int NO_MEMBERS = -1;
     private static final int OMITTED = -2;
 
-    /** @param maxBytes largest size that {@link #writeTo} may need */
+    /** @param maxBytes the maximum serialized size; the members are omitted if they would exceed it */
     static SavedVote of(Vote vote, Optional<ByteString> members, int maxBytes) {
         var whole = new SavedVote(vote, members, false);
         return whole.bytes() <= maxBytes ? whole : new SavedVote(vote, Optional.empty(), true);
@@ -42,7 +42,7 @@ public record SavedVote(Vote vote, Optional<ByteString> members, boolean members
         members.ifPresent(entry -> slot.put(entry.asReadOnlyByteBuffer()));
     }
 
-    /** Empty if the bytes are invalid. */
+    /** Parses the content of a slot. Returns empty if the bytes are malformed. */
     public static Optional<SavedVote> readFrom(ByteBuffer slot) {
         try {
             long term = slot.getLong();

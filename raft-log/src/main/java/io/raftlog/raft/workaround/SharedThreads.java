@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * The threads on which a replica responds to its leader: those of the whole node, in place of a pool for each group.
+ * Replaces the per-group executor on which a follower handles appends with a pool shared by the whole node.
  *
  * <p>Defect: the pool of an idle group lets its thread exit. The thread that reads the connection then has to start a
  * new thread, while the calls of all groups wait.

@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes files durable that Ratis created or renamed in a directory. If nothing changed, it only reads the directory's
- * modification time.
+ * Syncs a directory after Ratis has created or renamed files in it. The sync is skipped if the directory's modification
+ * time is unchanged.
  *
  * <p>Defect: votes and log files are renamed into place without a sync of the directory.
  * Ratis 3.3.0 · Upstream: none found · Test: {@code SyncedDirectoryTest}
@@ -24,13 +24,16 @@ public final class SyncedDirectory {
     private final Disk disk;
     private final Path directory;
     /**
-     * The modification time at the last check, and when that was. The two use different clocks and must not be
-     * compared.
+     * The directory's last observed modification time. {@link #seenNanos} is when it was first observed, on a different
+     * clock.
      */
     private @Nullable FileTime seen;
 
     private long seenNanos;
-    /** Whether everything was durable at that modification time, and any later change will alter it. */
+    /**
+     * Whether the directory was synced late enough that any unsynced change must have a modification time other than
+     * {@link #seen}.
+     */
     private boolean settled;
 
     public SyncedDirectory(Disk disk, Path directory) {
@@ -38,7 +41,7 @@ public final class SyncedDirectory {
         this.directory = directory;
     }
 
-    /** Returns once all earlier changes of the directory's entries are durable. */
+    /** Makes all earlier changes to the directory's entries durable. */
     public synchronized void settle() throws IOException {
         long nowNanos = System.nanoTime();
         FileTime changedAt = Files.getLastModifiedTime(directory);
@@ -47,8 +50,8 @@ public final class SyncedDirectory {
             return;
         }
         disk.syncDirectory(directory);
-        // A change within the same clock tick would not alter the modification time, so until the tick is over every
-        // call syncs.
+        // A change within the same clock tick would not alter the modification time, so keep syncing until the tick has
+        // passed.
         settled = unchanged && nowNanos - seenNanos > TICK_NANOS;
         if (!unchanged) {
             seen = changedAt;

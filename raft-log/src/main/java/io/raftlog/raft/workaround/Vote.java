@@ -9,11 +9,11 @@ import java.util.Properties;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * The term that a replica has reached, and its vote in it.
+ * A replica's current term and its vote in that term.
  *
  * <p>Part of {@link VoteBackup}. Immutable.
  *
- * @param votedFor a member's name; empty if it has not voted in this term
+ * @param votedFor the peer id of the candidate; empty if the replica has not voted in this term
  */
 public record Vote(long term, String votedFor) {
     /** The vote of a new replica. */
@@ -21,13 +21,13 @@ public record Vote(long term, String votedFor) {
 
     private static final String TERM = "term";
     private static final String VOTED_FOR = "votedFor";
-    /** Member names are node ids of a few characters. */
+    /** A sanity limit for {@code votedFor}. Real peer ids have only a few characters. */
     private static final int MAX_NAME_LENGTH = 200;
 
     /**
-     * Parses Ratis' file.
+     * Parses the content of Ratis' {@code raft-meta} file.
      *
-     * @throws IllegalArgumentException if it is invalid
+     * @throws IllegalArgumentException if the content is malformed
      */
     static Vote parse(byte[] raftMeta) throws IOException {
         var properties = new Properties();
@@ -47,7 +47,7 @@ public record Vote(long term, String votedFor) {
         }
     }
 
-    /** Content for Ratis' file. */
+    /** Serializes this vote in the format of Ratis' {@code raft-meta} file. */
     public ByteString raftMeta() {
         var properties = new Properties();
         properties.setProperty(TERM, Long.toString(term));
@@ -61,7 +61,9 @@ public record Vote(long term, String votedFor) {
         return ByteString.copyFromUtf8(text.toString());
     }
 
-    /** Whether a replica that remembers only {@code other} could vote again in a term in which this vote was given. */
+    /**
+     * Whether replacing this vote with {@code other} would lose it, and so allow the replica to vote twice in one term.
+     */
     public boolean isForgottenBy(Vote other) {
         return other.term < term || (other.term == term && !votedFor.isEmpty() && !votedFor.equals(other.votedFor));
     }

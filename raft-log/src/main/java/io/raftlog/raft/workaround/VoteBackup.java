@@ -18,7 +18,7 @@ import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
- * A second copy of a replica's vote and of its group's members.
+ * A backup copy of a replica's vote and of its group's membership.
  *
  * <p>Defect: Ratis replaces the vote file and the members file even if the new file could not be written. And a replica
  * can vote twice in a term, because an election does not hold its replica's lock.
@@ -27,7 +27,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
  *
  * <p>A vote is in the copy before it is sent to any other node. So if the copy is older than the Raft log, this
  * replica has sent no vote in the terms between. Within a term the vote in the copy never changes. A vote is sent only
- * if the copy confirms it, so there is one in each term (Raft, section 5.2).
+ * if the copy confirms it, so at most one is sent per term (Raft, section 5.2).
  *
  * <p>The file has its final size from the beginning, so writes succeed on a full disk. Two slots of 8 KiB are written
  * in turn:
@@ -60,7 +60,7 @@ public final class VoteBackup {
     private final Disk disk;
     private final Path directory;
     private Slot newest;
-    /** Whether both slots were written, so that the file has its final size. */
+    /** Whether both slots have been written, which means that the file is fully allocated. */
     private boolean allocated;
 
     private record Slot(long sequence, SavedVote content) {}
@@ -72,7 +72,7 @@ public final class VoteBackup {
         this.allocated = allocated;
     }
 
-    /** Reads the backup in a group's directory; changes nothing. */
+    /** Reads the backup in a group's directory without modifying it. */
     public static VoteBackupContent read(Disk disk, Path directory) throws IOException {
         Optional<ByteBuffer> bytes = bytes(disk, directory);
         Path path = directory.resolve(FILE);
@@ -89,8 +89,8 @@ public final class VoteBackup {
     }
 
     /**
-     * Opens the backup in a group's existing directory and brings it up to date; creates one if there is none that can
-     * be read. The start gate must have checked the original files before.
+     * Opens the backup in a group's existing directory and updates it from the original files. A missing or unreadable
+     * backup is recreated. The start gate must have checked the original files before.
      */
     public static VoteBackup open(Disk disk, Path directory) throws IOException {
         VoteBackup copy = at(disk, directory);
@@ -105,7 +105,7 @@ public final class VoteBackup {
         return new VoteBackup(disk, directory, newest(valid), valid.size() == 2);
     }
 
-    /** The two slots, as far as they exist; bytes after them are ignored. Empty if there is no file. */
+    /** Reads the bytes of both slots, or fewer if the file is short. Returns empty if there is no file. */
     private static Optional<ByteBuffer> bytes(Disk disk, Path directory) throws IOException {
         if (!disk.list(directory).contains(FILE)) {
             return Optional.empty();
@@ -139,7 +139,7 @@ public final class VoteBackup {
     }
 
     /**
-     * Copies the original files if they have changed; durable when this returns. A different vote in the same term does
+     * Durably updates the backup from the original files, if they have changed. A different vote in the same term does
      * not replace the one in the backup.
      *
      * @throws IOException also if the files are damaged, or have an older term than the backup: no vote may then be
@@ -160,12 +160,13 @@ public final class VoteBackup {
     }
 
     /**
-     * Calls {@link #settle}, then returns whether this replica's vote in the term is for that member, and so may be
-     * sent. False also if the replica has reached a later term: the vote is of no use then.
+     * Updates the backup with {@link #settle}, then returns whether this replica voted for {@code votedFor} in
+     * {@code term}. Only then may the vote be sent. Returns false if the replica has moved on to a later term.
      */
     public synchronized boolean confirms(long term, String votedFor) throws IOException {
         if (term < newest.content().vote().term()) {
-            // The file may have an older vote: Ratis writes it without a lock, so two writes may be reordered.
+            // The vote is obsolete. Skip settle(), which could fail on a stale vote file: Ratis writes it without a
+            // lock, so writes may be reordered.
             return false;
         }
         settle();
@@ -216,7 +217,7 @@ public final class VoteBackup {
         return bytes.putInt(CRC_AT, SmallFile.crcOf(bytes, CRC_AT)).rewind();
     }
 
-    /** Whether the backup has these members, whichever entry names them. */
+    /** Whether the backup holds this configuration, regardless of the term and index of its entry. */
     public synchronized boolean hasMembers(RaftConfigurationProto members) {
         try {
             return newest.content().members().isPresent()

@@ -13,9 +13,9 @@ public sealed interface VoteBackupContent {
     record Unreadable(String why) implements VoteBackupContent {}
 
     /**
-     * The backup.
+     * A readable backup.
      *
-     * @param doubt why a later vote may have been lost; empty if this is certainly the latest
+     * @param doubt the reason why a later vote may have been lost; empty if the saved vote is known to be the latest
      */
     record Of(SavedVote saved, Optional<String> doubt) implements VoteBackupContent {}
 }

@@ -32,7 +32,7 @@ public record VoteFiles(
         Optional<String> membersProblem) {
     private static final String VOTE = "raft-meta";
     private static final String MEMBERS = "raft-meta.conf";
-    /** Largest size of either file; normally they have a few lines. */
+    /** The maximum size of either file. Normally each has only a few lines. */
     private static final int MAX_BYTES = 64 << 10;
 
     private static final VoteFiles ABSENT =
@@ -91,7 +91,8 @@ public record VoteFiles(
         try {
             byte[] bytes = SmallFile.read(file, MAX_BYTES);
             crc.update(bytes);
-            // An empty file, which a write to a full disk leaves, parses too. So check for the configuration.
+            // An empty file, as left by a write to a full disk, is a valid protobuf message, so check that the
+            // configuration is present.
             return LogEntryProto.parseFrom(bytes).hasConfigurationEntry()
                     ? Part.of(Optional.of(ByteString.copyFrom(bytes)))
                     : new Part<>(Optional.empty(), Optional.of(file + " is damaged: it names no members"));
