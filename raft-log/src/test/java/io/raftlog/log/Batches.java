@@ -16,7 +16,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 final class Batches {
     private Batches() {}
 
-    /** A stored batch, with what the log needs to know about it. */
+    /** A record batch together with its {@link BatchSpan} and record timestamps. */
     record Batch(BatchSpan span, ByteBuffer buffer, List<Long> timestamps) {
         byte[] bytes() {
             return bytesOf(buffer);
@@ -41,7 +41,7 @@ final class Batches {
                 new BatchSpan(baseOffset, baseOffset + records.length, bytes.remaining(), maxTimestamp), bytes, times);
     }
 
-    /** The abort marker of a transaction that began at the offset before, or at 0. */
+    /** Creates an abort marker for a transaction that began at the preceding offset, or at 0 if {@code offset} is 0. */
     static Batch abort(long offset, long timestamp) {
         long first = Math.max(0, offset - 1);
         ByteBuffer bytes = new TransactionMarker(false, first, offset + 1).toBatch(9, (short) 0, timestamp);
@@ -57,7 +57,7 @@ final class Batches {
                 List.of(timestamp));
     }
 
-    /** Appends batches as one group. */
+    /** Appends the batches with a single call to the log. */
     static void append(PartitionLog log, List<Batch> batches) throws IOException {
         log.append(
                 batches.stream().map(Batch::span).toList(),

@@ -23,8 +23,8 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
 /**
- * After any sequence of appends and compactions, a log has the same latest value for each key as the list of all its
- * records.
+ * Tests that after any sequence of appends and compactions, the log has the same latest value for each key as an
+ * uncompacted model.
  */
 class CompactionProperties {
     private static final Path DIRECTORY = Path.of("/partition");
@@ -90,7 +90,7 @@ class CompactionProperties {
         private final LogCleaner cleaner;
         private final SimulatedDisk disk = new SimulatedDisk();
         private final List<Entry> model = new ArrayList<>();
-        /** The time of the first compaction that could have read the tombstone at an offset. */
+        /** Maps the offset of each tombstone to the time of the first compaction that could have read it. */
         private final Map<Long, Long> firstCompactedMs = new HashMap<>();
 
         private PartitionLog log;
@@ -172,7 +172,7 @@ class CompactionProperties {
                 cleanEverything();
                 disk.crashAfter(Integer.MAX_VALUE);
             } catch (SimulatedDisk.CrashedException e) {
-                // The simulated power cut.
+                // Expected: the disk simulated a power failure.
             }
             crash();
         }
@@ -196,7 +196,7 @@ class CompactionProperties {
             }
         }
 
-        /** In the compacted part every key has at most one record. */
+        /** Asserts that each key has at most one record below {@code cleanEnd}. */
         private void assertKeysAreUnique(long cleanEnd) throws IOException {
             Set<String> seen = new HashSet<>();
             for (Entry entry : KeyedLog.entries(log)) {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Concurrent readers get whole batches, or a clear error that they are gone. */
+/** Tests that concurrent readers get either whole batches or an error that says the batches were removed. */
 class ConcurrencyTest {
     private static final LogSettings SETTINGS = new LogSettings(4_000, 300);
 
@@ -136,7 +136,7 @@ class ConcurrencyTest {
         return started;
     }
 
-    /** False once a reader has failed. */
+    /** Whether all readers are still running. A reader ends early only if it fails. */
     private static boolean noneFailed(List<Future<?>> reading) {
         return reading.stream().noneMatch(Future::isDone);
     }
@@ -160,7 +160,7 @@ class ConcurrencyTest {
         } catch (OffsetDeletedException e) {
             assertThat(e.startOffset()).isGreaterThan(offset);
         } catch (BatchMissingException e) {
-            // The batch was truncated, or the offset is inside a batch.
+            // Expected if the batch was truncated concurrently, or the offset now lies inside a batch.
         }
     }
 

@@ -36,7 +36,7 @@ class CrashConsistencyProperties {
     @Slow("opens a log from thousands of crash states")
     @Example
     void everyCrashStateOfEveryShortSequence() throws IOException {
-        // The bound guards the test itself: a change of the log could leave it with almost nothing to explore.
+        // Require a minimum number of states, so that a change to the log cannot silently make this test trivial.
         assertThat(exploreUpTo(4)).isGreaterThan(5_000);
     }
 
@@ -55,7 +55,7 @@ class CrashConsistencyProperties {
         return states;
     }
 
-    /** All sequences up to the maximum length. */
+    /** Returns all action sequences of up to {@code maxLength} actions. */
     private static List<String> sequences(int maxLength) {
         List<String> all = new ArrayList<>(List.of(""));
         for (int from = 0, length = 1; length <= maxLength; length++) {
@@ -69,7 +69,10 @@ class CrashConsistencyProperties {
         return all;
     }
 
-    /** Crashes at every step of the last action only: earlier crashes are covered by shorter sequences. */
+    /**
+     * Checks a crash at every step of the sequence's last action. Crashes in earlier actions are covered by shorter
+     * sequences.
+     */
     private static int explore(String sequence) throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         LogLedger ledger = new LogLedger(DIRECTORY, SETTINGS, disk, new Random(sequence.hashCode()));
@@ -140,7 +143,7 @@ class CrashConsistencyProperties {
         try (PartitionLog log = PartitionLog.open(DIRECTORY, SETTINGS, disk)) {
             assertThat(log.endOffset()).isNotNegative();
         } catch (PowerCutException e) {
-            // The simulated power cut.
+            // Expected: the disk simulated a power failure.
             disk.beforeEachStep(operation -> {});
             return CrashStates.of(disk).any(random);
         }

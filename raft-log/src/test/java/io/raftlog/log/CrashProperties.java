@@ -16,7 +16,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** A power cut never loses anything that was flushed. */
+/** Tests that a power failure never loses flushed batches. */
 class CrashProperties {
     private static final Path DIRECTORY = Path.of("/partition");
     private static final LogSettings SETTINGS = new LogSettings(700, 150);
@@ -73,12 +73,12 @@ class CrashProperties {
         assertThat(PartitionLog.open(DIRECTORY, SETTINGS, disk).endOffset()).isEqualTo(1);
     }
 
-    /** Uses the log like a partition does, and records what must and what may be found afterwards. */
+    /** Drives the log as a partition would, and tracks which batches must and which may survive a crash. */
     private static final class Writer {
         private final Random random;
         private final PartitionLog log;
 
-        // The log's content if nothing is lost; the first {@code flushed} batches must survive.
+        // The expected content of the log if nothing is lost. The first `flushed` batches must survive a crash.
         private final List<Batch> written = new ArrayList<>();
         private int flushed;
         private long deletedBelow;
@@ -99,13 +99,13 @@ class CrashProperties {
                     }
                 }
             } catch (SimulatedDisk.CrashedException e) {
-                // The simulated power cut.
+                // Expected: the disk simulated a power failure.
             }
         }
 
         private void append() throws IOException {
             Batch batch = Batches.batch(log.endOffset(), random.nextInt(100), random.nextInt(1_000));
-            // Record the batch first: an append that fails halfway may still be found after the crash.
+            // Add the batch to the model first, because it may survive even if the append fails halfway.
             written.add(batch);
             Batches.append(log, batch);
         }
@@ -119,7 +119,7 @@ class CrashProperties {
             if (written.size() <= flushed) {
                 return;
             }
-            // As with a Raft log: truncated batches were never acknowledged, though they may be on disk.
+            // Truncate only unflushed batches, because Raft never truncates an acknowledged entry.
             int kept = flushed + random.nextInt(written.size() - flushed);
             long offset = written.get(kept).span().baseOffset();
             if (offset < log.startOffset()) {

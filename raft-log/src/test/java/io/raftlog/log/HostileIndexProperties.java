@@ -25,7 +25,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** Index files have no checksum. Whatever their content is, the log still has all its batches and finds them. */
+/** Tests that the log finds all its batches regardless of the content of its index files, which have no checksum. */
 class HostileIndexProperties {
     private static final Path DIRECTORY = Path.of("/partition");
     private static final LogSettings SETTINGS = new LogSettings(6_000, 150);
@@ -74,7 +74,7 @@ class HostileIndexProperties {
         assertAllRecordsAreFound(diskWith(damaged, garbled), checkpointed);
     }
 
-    /** Each entry is wrong, but the entries still ascend. */
+    /** Uses index entries that are all slightly wrong but still ascending, so that parsing does not reject them. */
     @Example
     void slightlyWrongIndexEntriesHideNoBatch() throws IOException {
         for (Map.Entry<Path, byte[]> file : FILES.entrySet()) {

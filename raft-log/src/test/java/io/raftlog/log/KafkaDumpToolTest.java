@@ -154,7 +154,7 @@ class KafkaDumpToolTest {
         return new LogSettings(8_000, 500);
     }
 
-    /** Batches of many shapes with unordered timestamps, some of them truncated and written again. */
+    /** Writes batches of varying shapes with unordered timestamps, and truncates and rewrites some of them. */
     private void writeSegments() throws IOException {
         Random random = new Random(42);
         try (PartitionLog log = PartitionLog.open(directory, settings())) {

@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Records with keys, for tests of compaction: written to a log, and read back. */
+/** Helpers for compaction tests that write keyed records to a log and read them back. */
 final class KeyedLog {
     /** A record with its key; a null value is a tombstone. */
     record Entry(
@@ -29,7 +29,7 @@ final class KeyedLog {
 
     private KeyedLog() {}
 
-    /** Appends one batch and returns its records; the given entries have no offsets yet. */
+    /** Appends the entries as one batch, and returns them with their assigned offsets. */
     static List<Entry> append(PartitionLog log, CompressionCodec codec, List<Entry> entries) throws IOException {
         RecordBatchBuilder builder = new RecordBatchBuilder(codec, 1 << 20);
         List<Entry> placed = new ArrayList<>();
@@ -55,7 +55,7 @@ final class KeyedLog {
         return text == null ? null : UTF_8.encode(text);
     }
 
-    /** All batches; checks that they are contiguous. */
+    /** Reads all batches of the log, and asserts that they are contiguous. */
     static List<RecordBatch> batches(PartitionLog log) throws IOException {
         List<RecordBatch> batches = new ArrayList<>();
         long next = log.startOffset();

@@ -15,7 +15,7 @@ import java.util.Objects;
 import java.util.Random;
 
 /**
- * Uses a log like a partition does, and records what must and what may be found after a crash.
+ * Drives a log as a partition would, and tracks which batches must and which may survive a crash.
  *
  * <p>Confined to one thread.
  */
@@ -28,7 +28,7 @@ final class LogLedger {
     private final Random random;
     private PartitionLog log;
 
-    /** The log's content if nothing is lost; during a truncation, the content before it. */
+    /** The expected content of the log if nothing is lost. During a truncation it is still the content from before. */
     private final List<Batch> written = new ArrayList<>();
     /** The number of batches at the start of {@link #written} that must survive a crash. */
     private int flushed;
@@ -76,7 +76,7 @@ final class LogLedger {
 
     private void append() throws IOException {
         Batch batch = batch(log.endOffset(), random.nextInt(3));
-        // Record the batch first: an append that fails halfway may still be found after the crash.
+        // Add the batch to the model first, because it may survive even if the append fails halfway.
         written.add(batch);
         Batches.append(log, batch);
     }
@@ -135,7 +135,9 @@ final class LogLedger {
         return written.get(written.size() - 1);
     }
 
-    /** Opens the log on a disk after a crash, twice, and appends to it. */
+    /**
+     * Opens the log twice on a crashed disk, checks its content against the model, and checks that it accepts appends.
+     */
     void check(SimulatedDisk after, String where) throws IOException {
         byte[] found;
         long end;

@@ -16,7 +16,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** A partition log always reads like a list of batches on which the same operations were done. */
+/** Tests that a partition log behaves like a model list of batches under the same operations. */
 class PartitionLogModelProperties {
     private static final Path DIRECTORY = Path.of("/partition");
 

@@ -121,8 +121,7 @@ class RecoveryTest {
     }
 
     /**
-     * Without the {@code first.segment} file, recovery must assume that missing leading segments were deleted on
-     * purpose.
+     * If {@code first.segment} is missing, recovery must assume that missing leading segments were deleted on purpose.
      */
     @Test
     void aLogWithoutAFirstSegmentFileGetsOneWhenItIsOpened() throws IOException {
@@ -137,7 +136,7 @@ class RecoveryTest {
         assertThatThrownBy(() -> PartitionLog.open(directory, SETTINGS, disk)).isInstanceOf(CorruptLogException.class);
     }
 
-    /** Segments below the log start offset hold nothing that a reader may see. */
+    /** Losing segments below the log start offset is harmless, because their records are no longer readable. */
     @Test
     void aLogMayStartAtItsCheckpointsLogStart() throws IOException {
         loseFirstFile();

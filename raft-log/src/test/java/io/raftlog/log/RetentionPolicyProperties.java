@@ -12,7 +12,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.LongRange;
 
-/** Compares the policy with the documented meaning of its settings. */
+/** Tests {@link RetentionPolicy} against the documented meaning of its settings. */
 class RetentionPolicyProperties {
     private static final long NOW = 10_000;
 
@@ -54,7 +54,7 @@ class RetentionPolicyProperties {
         }
     }
 
-    /** Each segment is old, or has no timestamp and lies before an old one. */
+    /** Whether each segment has expired, or has no timestamp and precedes an expired segment. */
     private static boolean oldEnough(List<SegmentInfo> first, List<SegmentInfo> deleted, long retentionMs) {
         return retentionMs >= 0
                 && first.stream().allMatch(each -> isOld(each, retentionMs))

@@ -35,8 +35,8 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * After any sequence of appends, truncations, restarts and compactions, a read-committed reader sees exactly the
- * records of committed transactions.
+ * Tests that after any sequence of appends, truncations, restarts and compactions, a read-committed reader sees exactly
+ * the records of committed transactions.
  */
 class TransactionalLogProperties {
     private static final Path DIRECTORY = Path.of("/data/partitions/p");
@@ -95,7 +95,7 @@ class TransactionalLogProperties {
         }
     }
 
-    /** A batch as it was written. */
+    /** A batch in the model of the log. */
     private record Written(long baseOffset, long nextOffset, long producerId, List<Entry> records) {}
 
     private static final class Scenario {
@@ -106,7 +106,7 @@ class TransactionalLogProperties {
         private long nowMs = 1_000;
         private boolean compacted;
 
-        /** Records that a reader may see, in order. */
+        /** The committed records, in offset order. */
         private final List<Entry> committed = new ArrayList<>();
         /** The batches of the open transactions, by producer. */
         private final Map<Long, List<Written>> open = new TreeMap<>();
@@ -219,7 +219,7 @@ class TransactionalLogProperties {
             log = PartitionLog.open(DIRECTORY, SETTINGS, disk, new CheckpointedExtent(0, checkpointed));
         }
 
-        /** Deletes an index of aborted transactions, cuts it, or changes a bit of it. */
+        /** Damages a transaction index file by deleting it, truncating it or flipping a bit. */
         Path damageIndex() throws IOException {
             List<Map.Entry<Path, byte[]>> indexes = disk.files().entrySet().stream()
                     .filter(file -> file.getKey().toString().endsWith(".txnindex") && file.getValue().length > 0)
@@ -294,7 +294,8 @@ class TransactionalLogProperties {
         }
 
         /**
-         * Reads as Kafka's clients do: from any offset on, with a new list of aborted transactions in each response.
+         * Reads the log as a read-committed Kafka consumer does, using only the aborted transactions returned with each
+         * fetch.
          */
         private List<Entry> readCommitted() throws IOException {
             List<Entry> seen = new ArrayList<>();

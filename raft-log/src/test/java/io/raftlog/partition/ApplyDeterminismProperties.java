@@ -13,7 +13,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** Replicas that apply the same commands have equal state, regardless of locale, time zone and restarts. */
+/** Tests that replicas that apply the same commands have equal state, regardless of locale, time zone and restarts. */
 class ApplyDeterminismProperties {
     private static final long TERM = 9;
 
@@ -27,7 +27,9 @@ class ApplyDeterminismProperties {
         assertThat(other).as("the state of another replica").isEqualTo(one);
     }
 
-    /** Applies encoded commands, with {@code restarts} restarts per hundred commands. */
+    /**
+     * Applies the encoded commands, restarting the replica with a probability of {@code restarts} percent per command.
+     */
     private static ByteBuffer stateOf(List<PartitionLogCommand> commands, Random random, int restarts) {
         AppliedCommands replica = AppliedCommands.none();
         for (int i = 0; i < commands.size(); i++) {

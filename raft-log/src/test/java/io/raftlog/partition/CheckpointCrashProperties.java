@@ -26,8 +26,8 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
 /**
- * A replica on a disk that loses unforced changes in a crash, which may happen between any two operations. The Raft log
- * is only modelled by what Ratis guarantees: it has an entry from the flush of its data until it is purged.
+ * Tests a replica on a disk that loses unforced changes in a crash, which may happen between any two operations. The
+ * Raft log is modelled by Ratis' guarantee alone: an entry is present from the flush of its data until it is purged.
  */
 class CheckpointCrashProperties {
     private static final Path DIRECTORY = Path.of("/partition");
@@ -72,7 +72,7 @@ class CheckpointCrashProperties {
         private PartitionStateMachine machine;
         private long nextIndex;
         private long appliedIndex = -1;
-        /** Last entry of a checkpoint that is certainly durable. */
+        /** The last index of the latest checkpoint that is known to be durable. */
         private long durable = -1;
 
         private int values;
@@ -95,7 +95,7 @@ class CheckpointCrashProperties {
             assertThat(oldest)
                     .as("oldest entry, after a checkpoint at %d", restored)
                     .isLessThanOrEqualTo(restored + 1);
-            // Ratis commits the entries that it finds: each was on a majority before.
+            // Replay the recovered entries, which were all committed before the crash.
             long committed = appliedIndex;
             raftLog.subMap(restored + 1, committed + 1)
                     .forEach((index, entry) -> machine.apply(new EntryPosition(TERM, index), entry.header()));
@@ -112,7 +112,7 @@ class CheckpointCrashProperties {
                     }
                 }
             } catch (SimulatedDisk.CrashedException e) {
-                // The simulated power cut.
+                // Expected: the disk simulated a power failure.
             } catch (UncheckedIOException e) {
                 assertThat(e).hasCauseInstanceOf(SimulatedDisk.CrashedException.class);
             }

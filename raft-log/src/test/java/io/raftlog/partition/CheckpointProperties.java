@@ -17,7 +17,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** A checkpoint with the commands after it gives the same state as all commands. */
+/** Tests that restoring a checkpoint and replaying the later commands gives the same state as applying all commands. */
 class CheckpointProperties {
     /** The Raft position of a command. The indexes have gaps, because configuration entries take indexes too. */
     private static EntryPosition position(int command) {
@@ -35,7 +35,8 @@ class CheckpointProperties {
 
         ByteBuffer bytes = PartitionCheckpointCodec.encode(part.checkpoint().orElseThrow());
         AppliedCommands restored = AppliedCommands.upTo(PartitionCheckpointCodec.decode(bytes));
-        // Replay may start anywhere before the checkpoint's end: commands that it includes are not applied twice.
+        // Start the replay at any point up to the checkpoint's end. Commands that the checkpoint includes must not be
+        // applied twice.
         int from = random.nextInt(taken + 2);
         applied(restored, commands.subList(from, length), from);
 
@@ -87,8 +88,8 @@ class CheckpointProperties {
     }
 
     /**
-     * A bug of etcd 3.5: the index was not saved together with the state, so after a crash some entries were applied
-     * twice.
+     * Guards against a bug known from etcd 3.5, which did not save the applied index atomically with the state, and so
+     * applied entries twice after a crash.
      */
     @Property(tries = 200)
     void aCheckpointWhoseIndexIsOlderThanItsStateFailsAtTheNextAppend(

@@ -9,15 +9,15 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Checks producer expiration in a simulation. No producer expires too soon. And since no request is in flight for
- * longer than the expiration allows, no retry of an expired producer is appended a second time.
+ * Checks in a simulation that no producer expires too early. Requests are in flight for less than the expiration time,
+ * so no retry of an expired producer can be appended twice.
  */
 final class ExpirationChecker {
     /** Maximum time, in steps, that a request may be in flight. */
     private static final long MAX_DELAY = 100;
 
     private final long steps;
-    /** For each producer, when its latest acknowledged batch was sent. */
+    /** Maps each producer to the send time of its latest acknowledged batch. */
     private final Map<Long, Long> lastAcknowledged = new HashMap<>();
 
     /** @param retrySteps number of steps during which a batch may be sent again */

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The bytes that nodes write about partitions at each cluster level, which must stay readable. Level 2 adds
- * transactions and changes nothing else.
+ * Golden tests for the partition command and checkpoint formats of each cluster level, which must stay readable. Level
+ * 2 adds transactions and changes nothing else.
  */
 class GoldenPartitionTest {
     private static final Map<String, PartitionLogCommand> COMMANDS = Map.of(

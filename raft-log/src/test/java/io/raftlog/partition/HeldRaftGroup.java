@@ -17,7 +17,7 @@ final class HeldRaftGroup implements RaftGroupHandle {
     final Deque<Held> held = new ConcurrentLinkedDeque<>();
     final List<PartitionLogCommand> committed = new ArrayList<>();
     boolean leads = true;
-    /** Result of attempts to confirm leadership. */
+    /** The result that {@link #readBarrier} returns. */
     CompletableFuture<Void> confirmed = CompletableFuture.completedFuture(null);
 
     @Override

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** Random but valid commands, as leaders of several terms would propose them. */
+/** Generates random but valid command sequences that span several leader terms. */
 final class Histories {
     private Histories() {}
 

@@ -26,7 +26,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three replicas as processes, killed one at a time, while an idempotent producer writes and retries. */
+/**
+ * Runs three replicas as separate processes and kills one at a time, while an idempotent producer writes and retries.
+ */
 @Slow("starts six processes, one after the other")
 class KilledReplicaTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
@@ -72,7 +74,7 @@ class KilledReplicaTest {
         for (int sequence = 1; sequence < records; sequence++) {
             if (sequence % 60 == 30) {
                 victim = leader;
-                // Kill it asynchronously, so that it dies during a request.
+                // Kill the process asynchronously, so that it dies during a request.
                 ProcessHandle handle = replicas[victim].process().toHandle();
                 Thread killer = new Thread(handle::destroyForcibly);
                 killer.start();

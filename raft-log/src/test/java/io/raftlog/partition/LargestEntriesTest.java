@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Entries of the largest size on three real Raft servers. One follower is down meanwhile, and the others no longer have
- * the entries in memory when it returns, so they are sent from disk.
+ * Tests maximum-size entries on three real Raft servers. One follower is down while they are written, so it must catch
+ * up from the leader's disk rather than its cache.
  */
 @Slow("replicates entries of 16 MiB")
 class LargestEntriesTest {
@@ -67,7 +67,7 @@ class LargestEntriesTest {
         assertFollowerCatchesUp(2 + 2 * BATCHES + 2 * maxBatches + 1);
     }
 
-    /** A partition that was restored has such empty batches in place of deleted records. */
+    /** Restoring a partition from a backup creates such empty batches in place of deleted records. */
     @Test
     void batchesThatTakeTheOffsetsOfAWholeSegmentReachAFollowerThatWasDown() throws Exception {
         List<ByteBuffer> gaps = new ArrayList<>();
@@ -126,7 +126,7 @@ class LargestEntriesTest {
         return machine.group().status().commitIndex();
     }
 
-    /** Number of Raft entries that the batches become. */
+    /** Appends the batches, and returns the number of Raft entries that they took. */
     private long entriesOf(List<ByteBuffer> batches) throws Exception {
         long before = entries();
         assertThat(append(batches)).hasSize(batches.size()).allMatch(AppendResult.Appended.class::isInstance);

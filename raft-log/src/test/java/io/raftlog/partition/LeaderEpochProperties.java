@@ -21,7 +21,7 @@ import org.apache.kafka.storage.internals.epoch.LeaderEpochFileCache;
 import org.apache.kafka.storage.internals.log.EpochEntry;
 import org.apache.kafka.storage.internals.log.LogDirFailureChannel;
 
-/** Compares a partition's leader epochs with the cache in which a Kafka broker keeps them. */
+/** Compares a partition's leader epochs with Kafka's {@code LeaderEpochFileCache}. */
 class LeaderEpochProperties {
     private static final EpochEnd UNDEFINED = new EpochEnd(-1, -1);
 
@@ -32,7 +32,7 @@ class LeaderEpochProperties {
         ELECTION_AFTER_SPLIT_VOTE,
         DELETE_ONE_RECORD,
         DELETE_ALL_RECORDS,
-        /** A restart, or a replica that is seeded from another. */
+        /** The state is restored from a checkpoint, as after a restart or seeding. */
         RESTORE_FROM_CHECKPOINT
     }
 

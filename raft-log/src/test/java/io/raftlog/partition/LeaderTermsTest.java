@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Terms of a leader over an empty partition, in a group that holds proposals until the test decides. */
+/** Tests {@link LeaderTerms} on an empty partition, with a Raft group whose proposals the test completes manually. */
 class LeaderTermsTest {
     private static final long TERM = 3;
 

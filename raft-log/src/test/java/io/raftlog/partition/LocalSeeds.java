@@ -12,13 +12,13 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.IntFunction;
 
-/** Seeds from replicas in this JVM. Tests can pause, break and observe the transfers. */
+/** A seed source that reads from replicas in this JVM. Tests can pause, fail and observe the transfers. */
 final class LocalSeeds implements SeedSource {
     private final IntFunction<PartitionReplica> replicas;
     private final List<Integer> sources = new CopyOnWriteArrayList<>();
     /**
-     * How many more chunks may pass; the chunk after them waits or fails. This field and {@link #breaking} are guarded
-     * by this.
+     * The number of chunks that may still be transferred before the next one blocks or fails. Guarded by {@code this},
+     * as is {@link #breaking}.
      */
     private int chunksAllowed = Integer.MAX_VALUE;
 
@@ -33,13 +33,13 @@ final class LocalSeeds implements SeedSource {
         return sources;
     }
 
-    /** Lets this many chunks pass; the next request waits. */
+    /** Allows this many more chunks, then blocks the next request. */
     synchronized void holdAfter(int chunks) {
         chunksAllowed = chunks;
         breaking = false;
     }
 
-    /** Lets this many chunks pass; the next one breaks the connection, once. */
+    /** Allows this many more chunks, then fails the next request once, like a broken connection. */
     synchronized void breakAfter(int chunks) {
         chunksAllowed = chunks;
         breaking = true;

@@ -45,7 +45,7 @@ class LogMaintainerTest {
     private PartitionLog log;
     private PartitionStateMachine machine;
     private LogMaintainer maintainer;
-    /** Below this offset the Raft log no longer needs the data. */
+    /** The first offset that the Raft log still references. */
     private long replicatedFrom = Long.MAX_VALUE;
 
     private long index;
@@ -287,7 +287,7 @@ class LogMaintainerTest {
         return Objects.requireNonNull(machine.leader());
     }
 
-    /** One record whose value is its key. */
+    /** Creates a batch with one record whose value equals its key. */
     private static RecordBatchBuilder batch(String key, long timestamp) {
         var builder = new RecordBatchBuilder(CompressionCodec.NONE, 1_000);
         ByteBuffer bytes = StandardCharsets.UTF_8.encode(key);

@@ -58,7 +58,7 @@ final class PartitionSimulation {
 
     private final Counts counts;
 
-    /** Counts of events, over several runs. */
+    /** Event counters, accumulated over several runs. */
     static final class Counts {
         int acknowledged;
         int duplicates;
@@ -204,7 +204,7 @@ final class PartitionSimulation {
 
     private void send() {
         if (expiresProducers) {
-            // Let old batches time out: if retries never ended, no producer could ever expire.
+            // Time out old batches, because a producer that retried forever could never expire.
             producer.expire(now);
         }
         producer.send().forEach(sent -> current.requests.add(new Request(sent, now)));

@@ -33,7 +33,7 @@ class PartitionSimulationProperties {
         return all;
     }
 
-    /** Guards the simulation itself: without enough events it would prove nothing. */
+    /** Checks that the simulation produces enough events of each kind to be meaningful. */
     @Example
     void theSimulationCoversEveryKindOfEvent() throws IOException {
         PartitionSimulation.Counts all = countsOf(50);

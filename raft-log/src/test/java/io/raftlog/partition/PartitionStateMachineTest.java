@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Calls the state machine like Ratis does on a leader. */
+/** Drives the state machine as Ratis does on a leader. */
 class PartitionStateMachineTest {
     private static final long TERM = 3;
 
@@ -157,7 +157,7 @@ class PartitionStateMachineTest {
                 .get(0);
     }
 
-    /** The proposal enters the Raft log and is flushed. */
+    /** Simulates appending the proposal to the Raft log and flushing it. */
     private void enter(HeldRaftGroup.Held proposal) {
         var position = new EntryPosition(TERM, index++);
         machine.write(position, PartitionLogCommandCodec.encode(proposal.command(), 1), proposal.data());

@@ -58,7 +58,7 @@ class ProposalPacerTest {
         }
     }
 
-    /** The purpose of pacing: partitions share a machine on which each entry has the same cost, whatever its size. */
+    /** Pacing must reduce latency when partitions share a machine on which every entry has the same fixed cost. */
     @Property(tries = 6)
     void pausesReduceLatencyOnABusyMachine(
             @ForAll @IntRange(min = 4, max = 30) int partitions, @ForAll @IntRange(min = 1, max = 4) int entryMillis) {
@@ -81,7 +81,7 @@ class ProposalPacerTest {
         pacer.settled();
     }
 
-    /** One core that handles entries one after the other, and leaders with one entry in flight each. */
+    /** Simulates a single core that processes entries sequentially, shared by leaders with one entry in flight each. */
     private static final class Machine {
         private static final long STEP = TimeUnit.MICROSECONDS.toNanos(100);
         /**

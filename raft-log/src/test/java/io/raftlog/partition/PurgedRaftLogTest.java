@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three real replicas whose Raft logs are purged after checkpoints. */
+/** Tests purging of the Raft log after checkpoints, on three real replicas. */
 @Slow("writes until Raft logs are purged")
 class PurgedRaftLogTest {
     private static final int SEGMENT = 16 << 10;
@@ -181,7 +181,7 @@ class PurgedRaftLogTest {
         assertThat(Batches.read(fetched.batches())).first().asString().startsWith(first + "=");
     }
 
-    /** The Raft log is purged even if its file has only a few entries, because their data takes the disk space. */
+    /** The Raft log must be purged even if its file has only a few entries, because their data may be large. */
     @Test
     void segmentsBelowTheLogStartAreDeletedEverywhereInAnIdleTopic() throws Exception {
         appendMany(10);

@@ -54,7 +54,7 @@ final class ReplicaCluster implements AutoCloseable {
     private final ExecutorService executor = Executors.newFixedThreadPool(2);
     private final Map<Integer, String> quarantined = new TreeMap<>();
     private final ExecutorService seedExecutor = Executors.newFixedThreadPool(3);
-    /** Replicas seed each other through this; tests can pause and break it. */
+    /** The seed source of all replicas. Tests can pause or fail its transfers. */
     final LocalSeeds seeds = new LocalSeeds(this::replica);
 
     private final List<String> halts = new CopyOnWriteArrayList<>();
@@ -80,7 +80,10 @@ final class ReplicaCluster implements AutoCloseable {
         return cluster;
     }
 
-    /** A read barrier makes a leader send heartbeats. On a follower it just fails. */
+    /**
+     * Makes the leader send heartbeats, by requesting a read barrier on every replica. The request fails harmlessly on
+     * followers.
+     */
     private void triggerHeartbeats() {
         for (PartitionReplica replica : replicas.values()) {
             try {

@@ -53,8 +53,8 @@ final class ReplicaProcess {
                 members.get(node - 1).address(),
                 Duration.ofMillis(400),
                 FailStop.ofProcess(),
-                // Checkpoints and purges happen all the time. There is no seeding, so a lagging replica's entries must
-                // stay.
+                // Checkpoint and purge frequently, but retain the entries of a lagging replica, because seeding is
+                // disabled.
                 new RaftLogPolicy(2 << 10, Duration.ofMillis(300), 1 << 20));
         var host = RaftHost.start(config, group -> {
             try {

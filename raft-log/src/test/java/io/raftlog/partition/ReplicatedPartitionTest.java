@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Restart, truncation and catch-up with Ratis' {@code DataApi}, on three real Raft servers. */
+/** Tests restart, truncation and catch-up through Ratis' {@code DataApi}, on three real Raft servers. */
 class ReplicatedPartitionTest {
     @TempDir
     Path directory;

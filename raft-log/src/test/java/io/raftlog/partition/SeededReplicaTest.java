@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Three real replicas, one of which lacks what the others have purged from their Raft logs. */
+/** Tests seeding on three real replicas, one of which lacks entries that the others have purged. */
 @Slow("starts three Raft servers for each of its tests")
 class SeededReplicaTest {
     private static final RaftLogPolicy POLICY = new RaftLogPolicy(16 << 10, Duration.ofMillis(200), 0);
@@ -181,7 +181,8 @@ class SeededReplicaTest {
         Path oldest = logFiles(leader).get(0);
         assertThat(logFiles(leader)).hasSizeGreaterThan(2);
 
-        // Replication cannot find the damage, because the entries are purged. The first seed comes from the leader.
+        // The entries are purged, so only seeding can encounter the corruption. The first seed is requested from the
+        // leader.
         changeByte(oldest, RecordBatch.HEADER_BYTES + 4);
         cluster.start(lagging);
         cluster.awaitAllAt(appended);
@@ -223,7 +224,10 @@ class SeededReplicaTest {
         assertThat(cluster.quarantined().get(damaged)).contains("is missing");
     }
 
-    /** How far the installation got when the process was killed; Ratis had not started to purge its log. */
+    /**
+     * The last step of the seed installation that completed before the process was killed. Ratis has not purged its log
+     * yet.
+     */
     enum KilledAfter {
         RECEIVING,
         RENAMING_THE_OLD_FILES,
@@ -332,7 +336,7 @@ class SeededReplicaTest {
         }
     }
 
-    /** The node's applied state, against which it would check appends as the leader. */
+    /** Returns the node's applied partition state. */
     private PartitionState stateOf(int node) {
         return ((PartitionStateMachine) cluster.replica(node).machine())
                 .applied()

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A majority has acknowledged writes. Then half of one replica's Raft log is lost while the other member of that
- * majority is down. Plain Ratis elects the shortened replica, and the cluster ends with two histories.
+ * Tests the loss of half of one replica's Raft log while the only other replica with those acknowledged writes is down.
+ * Unmodified Ratis would elect the truncated replica, and the logs would diverge.
  */
 class ShortenedReplicaTest {
     private static final int ALL_UP = 20;

@@ -10,9 +10,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three replicas that follow Raft's rules and no others. Any electable replica may become leader at any time, a deposed
- * leader may not know it for long, message timing is up to the simulation, and one node may be partitioned from the
- * others.
+ * Simulates three replicas that are constrained only by Raft's safety rules. Any electable replica may become leader at
+ * any time, a deposed leader may keep acting as leader for a long time, message timing is up to the simulation, and one
+ * node may be partitioned from the others.
  */
 final class SimulatedGroup {
     private final List<SimulatedReplica> nodes = new ArrayList<>();
@@ -55,7 +55,9 @@ final class SimulatedGroup {
         return one == other || (one != cutOff && other != cutOff);
     }
 
-    /** One replica becomes a candidate; one, both or none of the others can vote for it. */
+    /**
+     * Runs an election with a random candidate, whose vote requests may reach both, one or none of the other replicas.
+     */
     void elect() {
         SimulatedReplica candidate = any();
         List<SimulatedReplica> voters = new ArrayList<>();
@@ -92,7 +94,7 @@ final class SimulatedGroup {
         return candidateTerm != voterTerm ? candidateTerm > voterTerm : candidate.size() >= voter.size();
     }
 
-    /** A follower receives a message with {@code entries} entries from a replica that believes that it leads. */
+    /** Delivers an AppendEntries with {@code entries} entries from a possibly stale leader to a follower. */
     void replicate(SimulatedReplica leader, SimulatedReplica follower, int entries) {
         if (!leader.leads || leader == follower || !connected(leader, follower)) {
             return;
@@ -115,7 +117,7 @@ final class SimulatedGroup {
         follower.committed = Math.max(follower.committed, Math.min(leader.committed, equal));
     }
 
-    /** The leader commits what a majority has forced in its term. */
+    /** Advances the leader's commit index to the last entry of its term that is durable on a majority. */
     void commit(SimulatedReplica leader) {
         for (int end = leader.log.size(); leader.leads && end > leader.committed; end--) {
             if (leader.log.get(end - 1).term() == leader.term && isOnMajority(leader, end)) {
@@ -149,11 +151,13 @@ final class SimulatedGroup {
                 .orElseGet(this::any);
     }
 
-    /** A normal step: a follower receives entries, and entries are written, committed and applied. */
+    /**
+     * Runs one fault-free step, in which a follower receives entries, and entries are written, committed and applied.
+     */
     void progress() {
         SimulatedReplica leader = leader();
         if (leader == cutOff && random.nextInt(8) == 0) {
-            // The others receive nothing from the leader, and soon elect another.
+            // The leader is partitioned, so the other replicas eventually elect a new one.
             elect();
         }
         SimulatedReplica follower = any();

@@ -27,9 +27,9 @@ final class SimulatedReaders {
     private final Set<Map.Entry<Long, String>> withheld = new HashSet<>();
 
     /**
-     * A record that one reader got must be returned to every reader at that offset, forever.
+     * Fetches from a node, and asserts that each record equals what any earlier read returned at that offset.
      *
-     * @return whether there was a record
+     * @return whether any record was returned
      */
     boolean read(SimulatedReplica node, long from) throws IOException {
         if (!(node.replica().fetch(from, MAX_BYTES) instanceof FetchResult.Fetched fetched)) {
@@ -53,7 +53,11 @@ final class SimulatedReaders {
         return !given.isEmpty();
     }
 
-    /** @param log final content of all replicas */
+    /**
+     * Asserts that every record that was ever read is in the final log.
+     *
+     * @param log the final log, which is equal on all replicas
+     */
     void verify(Map<Long, String> log) {
         seen.forEach(
                 (offset, value) -> assertThat(log).as("read once, and gone").containsEntry(offset, value));
@@ -62,7 +66,7 @@ final class SimulatedReaders {
     /**
      * Number of records that would have been read and then lost if uncommitted records were returned.
      *
-     * @param log final content of all replicas
+     * @param log final the final log, which is equal on all replicas
      */
     int withheldAndTruncated(Map<Long, String> log) {
         Set<Map.Entry<Long, String>> gone = new HashSet<>(withheld);

@@ -87,7 +87,7 @@ final class SimulatedReplica implements RaftGroupHandle {
     private PartitionReplica replica;
     private PartitionStateMachine machine;
 
-    /** @param leads whether a majority would confirm the replica's leadership now */
+    /** @param leads tests whether a majority would currently confirm the replica's leadership */
     SimulatedReplica(int id, PartitionId partition, Predicate<SimulatedReplica> leads) throws IOException {
         this.id = id;
         this.partition = partition;
@@ -119,7 +119,7 @@ final class SimulatedReplica implements RaftGroupHandle {
         machine.opened(this);
     }
 
-    /** The process dies with everything in flight, and the machine loses power. It restarts at once. */
+    /** Simulates a power failure and an immediate restart. Everything in flight is lost. */
     void crash(Random random) throws IOException {
         disk.crash(random);
         int forced = durable.size();
@@ -169,14 +169,14 @@ final class SimulatedReplica implements RaftGroupHandle {
         return machine;
     }
 
-    /** The replica has won an election. */
+    /** Makes the replica the leader of the given term. */
     void lead(long newTerm) {
         term = newTerm;
         leads = true;
         enter(new Entry(newTerm, null, List.of()));
     }
 
-    /** The replica learns of another leader or a higher term. */
+    /** Makes the replica a follower, as when it learns of another leader or a higher term. */
     void follow(long higherTerm, Random random) {
         term = higherTerm;
         if (leads) {
@@ -226,7 +226,7 @@ final class SimulatedReplica implements RaftGroupHandle {
         machine.truncate(index);
     }
 
-    /** Runs this many tasks of the log thread, and forces the result. */
+    /** Runs {@code count} tasks of the log thread, then flushes. */
     void work(int count) {
         List<Entry> written = new ArrayList<>();
         for (int i = 0; i < count && !tasks.isEmpty(); i++) {
@@ -256,7 +256,7 @@ final class SimulatedReplica implements RaftGroupHandle {
         return !tasks.isEmpty();
     }
 
-    /** Applies the next entry if it is committed and forced here. */
+    /** Applies the next entry if it is committed and durable on this replica. */
     boolean apply() {
         if (applied >= Math.min(committed, durable.size()) || durable.get(applied) != log.get(applied)) {
             return false;
@@ -281,7 +281,7 @@ final class SimulatedReplica implements RaftGroupHandle {
         return true;
     }
 
-    /** Number of producers that a command has expired. */
+    /** Returns the number of producers that were expired on this replica. */
     int expired() {
         return expired;
     }

@@ -80,7 +80,7 @@ class TransactionStateProperties {
 
     private static void end(PartitionState state, List<Appended> log, int producer, long number) {
         if (number == 0 || !(state.decideEnd(producer, number) instanceof Admission.Accepted)) {
-            // Either it ended before, or it never began.
+            // The transaction has either already ended or never begun.
             assertThat(open(log, producer) == number && number != 0).isFalse();
             return;
         }

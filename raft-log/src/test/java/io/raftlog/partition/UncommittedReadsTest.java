@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Records that are on the leader's disk but not on a majority are never returned to readers: a new leader may truncate
+ * Tests that records on the leader's disk are not readable until they are committed, because a new leader may truncate
  * them.
  */
 class UncommittedReadsTest {
@@ -103,7 +103,7 @@ class UncommittedReadsTest {
         return write(Batches.of(value));
     }
 
-    /** The entry is in this node's Raft log and on its disk, and nowhere else. */
+    /** Appends a batch to this node's Raft log and disk, without committing it. */
     private HeldRaftGroup.Held write(ByteBuffer batch) {
         replica.append(batch);
         HeldRaftGroup.Held proposed = group.held.element();

@@ -23,14 +23,13 @@ import net.jqwik.api.lifecycle.BeforeTry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the partition log with a model of the Raft log that drives it like Ratis' log worker: entries and
- * truncations are queued, the worker takes them one by one and flushes before it truncates, and a crash may happen at
- * any time.
+ * Tests the partition log against a model of the Raft log. As in Ratis, a worker processes queued entries and
+ * truncations one by one, and flushes before it truncates. A crash may happen at any time.
  */
 class WriteQueueProperties {
     enum Kind {
         APPEND,
-        /** An entry without data, like a leader's first one: the queue learns of it only through its flush. */
+        /** An entry without data, such as a leader's first entry. The queue sees only its flush. */
         PLAIN,
         WORK,
         TRUNCATE,
@@ -43,14 +42,14 @@ class WriteQueueProperties {
      */
     record Step(Kind kind, int amount) {}
 
-    /** An entry without data has equal base and next offsets. */
+    /** A Raft entry in the model. If it has no data, its base and next offsets are equal. */
     private record Entry(long index, long baseOffset, long nextOffset, ByteBuffer bytes) {
         static Entry plain(long index, long offset) {
             return new Entry(index, offset, offset, ByteBuffer.allocate(0));
         }
     }
 
-    /** Work for the worker: an entry, or a truncation from this index on. */
+    /** A task for the log worker: write {@code entry} or, if that is null, truncate from {@code truncateFrom}. */
     private record Task(@Nullable Entry entry, long truncateFrom) {}
 
     private SimulatedDisk disk;
@@ -62,7 +61,7 @@ class WriteQueueProperties {
     private final List<Entry> onDisk = new ArrayList<>();
 
     private int unflushed;
-    /** What the last flush reported as being on disk, minus later truncations. */
+    /** The index that the last flush reported as durable, lowered by later truncations. */
     private long reportedOnDisk;
 
     private int values;
@@ -176,7 +175,10 @@ class WriteQueueProperties {
         }
     }
 
-    /** The last headers may be lost although their data was forced; a header is never there without its data. */
+    /**
+     * Simulates a crash that loses the last Raft entries although their data was forced. An entry never survives
+     * without its data.
+     */
     private void crash(int headersLost) throws IOException {
         onDisk.subList(Math.max(0, onDisk.size() - unflushed - headersLost), onDisk.size())
                 .clear();

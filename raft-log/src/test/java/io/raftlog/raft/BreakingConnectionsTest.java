@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three Raft servers whose connections break after a few kilobytes, at any byte of a message. */
+/** Tests three Raft servers whose connections break every few kilobytes, at arbitrary points within a message. */
 @Slow("breaks connections while hundreds of entries are replicated")
 class BreakingConnectionsTest {
     private static final UUID GROUP = new UUID(3, 1);
@@ -81,7 +81,8 @@ class BreakingConnectionsTest {
                 }
             }
 
-            // Stop breaking connections: a follower that lacks more than one connection can carry would never catch up.
+            // Stop breaking connections, because a follower whose backlog exceeds one connection's byte budget could
+            // never catch up.
             relays.forEach(BreakingRelay::heal);
             int total = submitted;
             await().untilAsserted(() -> {

@@ -34,7 +34,7 @@ final class BreakingRelay implements Closeable {
         return listener.getLocalPort();
     }
 
-    /** From now on connections stay open. */
+    /** Stops breaking connections. */
     void heal() {
         healed = true;
     }

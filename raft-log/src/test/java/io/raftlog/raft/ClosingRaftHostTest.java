@@ -49,8 +49,8 @@ class ClosingRaftHostTest {
     }
 
     /**
-     * Once {@link #slow} is set, blocks each flush until its group has stopped applying entries, which a group does
-     * before it closes its log.
+     * A state machine that, once {@link #slow} is set, blocks each flush until the group has stopped applying entries.
+     * The flush then overlaps the closing of the Raft log.
      */
     private static final class SlowToFlush extends PlainLogMachine {
         private final List<String> seen = new CopyOnWriteArrayList<>();

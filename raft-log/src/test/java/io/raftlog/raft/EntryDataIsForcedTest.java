@@ -17,7 +17,8 @@ class EntryDataIsForcedTest {
     private static final UUID GROUP = new UUID(28, 1);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     /**
-     * Enough entries for the group to learn that its disk is slow, and to force the Raft log and the data in parallel.
+     * Enough entries for the group to detect the slow disk, and to switch to forcing the Raft log and the data in
+     * parallel.
      */
     private static final int ENTRIES = 20;
 

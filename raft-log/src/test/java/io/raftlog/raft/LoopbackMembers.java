@@ -8,11 +8,11 @@ import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Members of a group on this machine, at free ports. */
+/** Creates group members that listen on free loopback ports. */
 public final class LoopbackMembers {
     private LoopbackMembers() {}
 
-    /** Node ids start at 1. */
+    /** Creates {@code count} members, with node ids starting at 1. */
     public static List<RaftMember> of(int count) {
         List<ServerSocket> held = new ArrayList<>();
         List<RaftMember> members = new ArrayList<>();

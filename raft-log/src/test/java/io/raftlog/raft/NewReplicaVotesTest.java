@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A group of three begins without the third member. Then its leader fails, and only the third member can give the
- * second member a majority.
+ * Tests a group of three whose leader fails before the third member has any entry, so that the second member can be
+ * elected only with the third member's vote.
  */
 class NewReplicaVotesTest {
     private static final UUID GROUP = new UUID(19, 95);

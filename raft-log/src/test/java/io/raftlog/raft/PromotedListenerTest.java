@@ -30,7 +30,7 @@ class PromotedListenerTest {
     private static final UUID GROUP = new UUID(17, 45);
     private static final Duration DEADLINE = Duration.ofSeconds(20);
     private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(400);
-    /** Longer than the first sleep of an election timer. */
+    /** The delay of the promotion, which must exceed the election timer's first sleep. */
     private static final Duration DELAY = Duration.ofMillis(700);
 
     private static final int JOINING = 4;
@@ -89,7 +89,7 @@ class PromotedListenerTest {
             assertThat(appender.times).hasPositiveValue();
             // Remove the delay, which would otherwise slow every later configuration change of this member.
             members.detachAppender(appender);
-            // One of three members is gone, so nothing is committed without the new one.
+            // Stop one of the old members, so that no entry can be committed without the new member.
             hosts.get(1).close();
             assertThat(hosts.get(0).submit(GROUP, after, ByteBuffer.wrap(new byte[3]), DEADLINE))
                     .succeedsWithin(DEADLINE);

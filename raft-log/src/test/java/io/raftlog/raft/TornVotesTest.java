@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Recovery after a full disk has torn the vote files of all members of a group. */
+/** Tests recovery after a full disk has torn the vote files of all members of a group. */
 class TornVotesTest {
     private static final UUID GROUP = new UUID(17, 42);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -43,7 +43,7 @@ class TornVotesTest {
             for (int command = 0; command < COMMANDS - 1; command++) {
                 submit(hosts.get(command % hosts.size()), command);
             }
-            // In the first term the backup is written anyway, because the members are new. So force later terms.
+            // Force elections in later terms, because in the first term the membership change writes the backup anyway.
             elect(hosts.get(1));
             elect(hosts.get(2));
             submit(hosts.get(0), COMMANDS - 1);
@@ -97,7 +97,7 @@ class TornVotesTest {
                 new RaftHost.Config(
                         member.nodeId(),
                         directory,
-                        member.address(), // Long, so that no election rewrites the vote files while they are copied.
+                        member.address(), // Long enough that no election rewrites the vote files during the copy.
                         Duration.ofSeconds(15),
                         (reason, cause) -> {
                             throw new AssertionError(reason, cause);

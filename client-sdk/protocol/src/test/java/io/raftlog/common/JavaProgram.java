@@ -4,16 +4,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Programs that tests run in processes of their own, to kill them. */
+/** Launches a Java program in a separate process, so that a test can kill it. */
 public final class JavaProgram {
     private JavaProgram() {}
 
-    /** Runs the main method of a class of this process's class path. */
+    /** Prepares a process that runs the given main class with this process's class path. */
     public static ProcessBuilder of(Class<?> main, String... arguments) {
         return withHeap("256m", main, arguments);
     }
 
-    /** @param maxHeap as for {@code -Xmx} */
+    /** Like {@link #of}, with a maximum heap size in the syntax of {@code -Xmx}. */
     public static ProcessBuilder withHeap(String maxHeap, Class<?> main, String... arguments) {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -11,12 +11,15 @@ import net.jqwik.api.Combinators;
 public final class Garbled {
     private Garbled() {}
 
-    /** Valid examples with one to four corruptions each. */
+    /** Generates copies of the valid inputs with one to four corruptions each. */
     public static Arbitrary<byte[]> of(Arbitrary<byte[]> valid) {
         return Combinators.combine(valid, damages()).as((bytes, damages) -> damages.apply(bytes));
     }
 
-    /** The corruptions as functions, for bytes that are known only later. They do not modify their input. */
+    /**
+     * Generates functions that corrupt a byte array, for inputs that are not known at generation time. The functions
+     * return a copy.
+     */
     public static Arbitrary<UnaryOperator<byte[]>> damages() {
         return damage().list().ofMinSize(1).ofMaxSize(4).map(damages -> bytes -> {
             byte[] garbled = bytes.clone();

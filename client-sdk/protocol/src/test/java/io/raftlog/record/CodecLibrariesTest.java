@@ -8,12 +8,12 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Codecs in a process that cannot load native libraries, as where {@code /tmp} is mounted noexec. */
+/** Tests the codecs in a process that cannot load native libraries, as happens when {@code /tmp} is mounted noexec. */
 @Timeout(60)
 class CodecLibrariesTest {
     /**
-     * The program for that process. It tries each codec twice, because a class that failed to load throws another error
-     * on later attempts.
+     * The main class of the child process. It tries each codec twice, because a class that failed to load throws
+     * another error on later attempts.
      */
     static final class Probe {
         public static void main(String[] arguments) {

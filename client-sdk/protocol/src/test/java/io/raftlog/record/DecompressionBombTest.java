@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A decompression bomb allocates no more than the bound. */
+/** Tests that decompressing a compression bomb allocates no more than the size limit. */
 class DecompressionBombTest {
     private static final int BOUND = 1 << 20;
     private static final int BOMB = 48 << 20;

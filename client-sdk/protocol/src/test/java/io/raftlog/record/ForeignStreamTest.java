@@ -169,7 +169,8 @@ class ForeignStreamTest {
     }
 
     /**
-     * Records that are two thirds compressible and one third noise, and together longer than an LZ4 or snappy block.
+     * Returns encoded records that span more than one LZ4 or snappy block. Two thirds of them are compressible, and the
+     * rest are random bytes.
      */
     private static byte[] plainRecords() {
         List<SampleRecord> records = new ArrayList<>();

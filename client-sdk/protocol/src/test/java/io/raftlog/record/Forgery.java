@@ -6,18 +6,18 @@ import java.util.Optional;
 
 /** Builds invalid batches with a correct length and CRC, so that they reach the later checks. */
 final class Forgery {
-    /** A copy that may be written to. */
+    /** Returns a writable copy of the batch. */
     static ByteBuffer copy(ByteBuffer batch) {
         return ByteBuffer.allocate(batch.remaining()).put(batch.duplicate()).flip();
     }
 
-    /** Sets length and CRC in place. */
+    /** Recomputes the batch's length and CRC fields in place. */
     static ByteBuffer sealed(ByteBuffer batch) {
         batch.putInt(BatchLayout.LENGTH, batch.limit() - BatchLayout.LOG_OVERHEAD);
         return batch.putInt(BatchLayout.CRC, BatchLayout.crcOf(batch, batch.limit()));
     }
 
-    /** The header of a batch of {@code count} records, followed by whatever is given as their bytes. */
+    /** Builds a batch whose header claims {@code count} records, and whose body is the given bytes. */
     static ByteBuffer batch(CompressionCodec codec, int count, byte[] records) {
         ByteBuffer header =
                 SampleBatch.of(CompressionCodec.NONE, SampleRecord.of("k", "v")).encode();
@@ -31,7 +31,7 @@ final class Forgery {
         return sealed(batch);
     }
 
-    /** The refusal of the batch in a topic whose only rule is this size limit; empty if it is accepted. */
+    /** Validates the batch with only a size limit. Returns the refusal, or empty if the batch is accepted. */
     static Optional<Refusal> refusal(ByteBuffer batch, int maxBytes) {
         return RecordBatchValidator.validate(batch, BatchRules.upTo(maxBytes)).refusal();
     }

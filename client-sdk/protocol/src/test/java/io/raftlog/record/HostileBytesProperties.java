@@ -15,8 +15,8 @@ import net.jqwik.api.domains.Domain;
 import net.jqwik.api.domains.DomainContext;
 
 /**
- * Arbitrary bytes cause at most a refusal or a {@link CorruptBatchException}: no other exception, and no large
- * allocation.
+ * Tests that arbitrary bytes cause only a refusal or a {@link CorruptBatchException}, never another exception or a
+ * large allocation.
  */
 @Domain(SampleDomain.class)
 @Domain(DomainContext.Global.class)

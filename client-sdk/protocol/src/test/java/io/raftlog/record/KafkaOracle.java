@@ -12,7 +12,7 @@ import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.jspecify.annotations.Nullable;
 
-/** Batches as Kafka's own library writes and reads them. */
+/** Writes and reads batches with Kafka's client library, as a reference implementation. */
 final class KafkaOracle {
     static ByteBuffer write(SampleBatch sample) {
         MemoryRecordsBuilder builder = MemoryRecords.builder(
@@ -35,7 +35,7 @@ final class KafkaOracle {
         return builder.build().buffer();
     }
 
-    /** The one batch in the bytes. */
+    /** Parses bytes that must contain exactly one batch. */
     static MutableRecordBatch read(ByteBuffer bytes) {
         List<MutableRecordBatch> batches = new ArrayList<>();
         MemoryRecords.readableRecords(bytes.duplicate()).batches().forEach(batches::add);

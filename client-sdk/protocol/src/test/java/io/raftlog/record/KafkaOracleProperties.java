@@ -13,7 +13,7 @@ import net.jqwik.api.domains.DomainContext;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.utils.Utils;
 
-/** Kafka's own library and ours agree on every batch. */
+/** Tests that raftlog and Kafka's client library encode and decode batches identically. */
 @Domain(SampleDomain.class)
 @Domain(DomainContext.Global.class)
 class KafkaOracleProperties {

@@ -15,7 +15,9 @@ import net.jqwik.api.domains.Domain;
 import net.jqwik.api.domains.DomainContext;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
 
-/** A filtered batch has the same records as a filtered list, and Kafka reads it as we do. */
+/**
+ * Tests that filtering a batch is equivalent to filtering the list of its records, and that Kafka can read the result.
+ */
 @Domain(SampleDomain.class)
 @Domain(DomainContext.Global.class)
 class RecordBatchFilterProperties {

@@ -50,7 +50,8 @@ class RecordBatchTest {
 
     @Test
     void aBatchThatFitsInNoCodecIsNeitherWrittenNorKeptWithItsObsoleteRecords() {
-        // A real case needs a better compressor than ours. A batch that is already too large simulates it.
+        // Provoking this case for real would need a better compressor than raftlog has, so start with a batch that is
+        // already too large.
         RecordBatch batch = RecordBatch.of(smallRecordAnd(new byte[RecordBatch.MAX_BYTES]));
 
         assertThatThrownBy(() -> withoutFirstRecord(batch))

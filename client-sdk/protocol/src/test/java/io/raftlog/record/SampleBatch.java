@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What goes into a batch. */
+/** The inputs from which a test batch is built. */
 record SampleBatch(
         CompressionCodec codec, List<SampleRecord> records, long producerId, short producerEpoch, int baseSequence) {
 

@@ -11,7 +11,7 @@ import net.jqwik.api.RandomDistribution;
 import net.jqwik.api.Tuple;
 import net.jqwik.api.domains.DomainContextBase;
 
-/** Batches of every codec with every kind of record that producers may write. */
+/** Generates valid producer batches, covering every codec and every kind of record. */
 class SampleDomain extends DomainContextBase {
     @Provide
     Arbitrary<SampleBatch> batches() {

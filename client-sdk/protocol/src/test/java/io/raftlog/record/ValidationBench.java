@@ -36,7 +36,7 @@ final class ValidationBench {
         }
     }
 
-    /** The cost in the fastest round, so that JIT compilation does not count. */
+    /** Returns the cost of the fastest round, to exclude JIT compilation. */
     private static double cost(CompressionCodec sent, CompressionCodec stored, int bytes) {
         ByteBuffer batch = batch(sent, bytes);
         int plainBytes = batch(CompressionCodec.NONE, bytes).remaining();

@@ -34,7 +34,9 @@ public final class PropertySettings implements AroundPropertyHook {
         return property.execute();
     }
 
-    /** A hook from a service file applies only to the engine unless it is propagated. */
+    /**
+     * Propagates the hook to all properties. By default, a hook loaded from a service file applies only to the engine.
+     */
     @Override
     public PropagationMode propagateTo() {
         return PropagationMode.ALL_DESCENDANTS;

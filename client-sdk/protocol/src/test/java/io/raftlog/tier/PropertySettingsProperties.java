@@ -8,7 +8,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.lifecycle.AfterContainer;
 
-/** The settings of the build reach the properties. */
+/** Tests that {@link PropertySettings} applies the build's settings to properties. */
 class PropertySettingsProperties {
     private static final int TRIES = 500;
     private static final List<Long> FIRST = new ArrayList<>();

@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The SDK's producer for one partition, in a simulation that provides network and clock. Batch 7 has records 7:0,
- * 7:1...
+ * Runs the SDK's producer logic for one partition, in a simulation that provides the network and the clock. The records
+ * of batch 7 have the values 7:0, 7:1 and so on.
  */
 public final class SimulatedProducer {
     /** A batch in flight. */
@@ -40,8 +40,8 @@ public final class SimulatedProducer {
     /**
      * The result of a batch.
      *
-     * @param baseOffset empty if it failed
-     * @param certainlyNot whether it failed and was certainly not appended
+     * @param baseOffset the batch's offset; empty if the batch failed
+     * @param certainlyNot whether the batch failed and is known not to have been appended
      */
     public record Settled(int number, int count, Optional<Long> baseOffset, boolean certainlyNot) {}
 
@@ -50,7 +50,11 @@ public final class SimulatedProducer {
     private final PartitionLane lane = new PartitionLane("simulated/0", 5, settled::add);
     private long identities;
 
-    /** @param deadline of this batch, in the time of {@link #expire} */
+    /**
+     * Adds a batch of {@code count} records.
+     *
+     * @param deadline the batch's deadline, on the clock that is passed to {@link #expire}
+     */
     public void add(int count, long deadline) {
         RecordBatchBuilder records = new RecordBatchBuilder(CompressionCodec.NONE, 10_000);
         for (int i = 0; i < count; i++) {
@@ -111,7 +115,7 @@ public final class SimulatedProducer {
         return added.size();
     }
 
-    /** In the order in which the results came. */
+    /** Returns the results of the completed batches, in completion order. */
     public List<Settled> settled() {
         return settled.stream()
                 .map(batch -> new Settled(

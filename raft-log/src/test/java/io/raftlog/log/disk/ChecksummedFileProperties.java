@@ -48,7 +48,7 @@ class ChecksummedFileProperties {
                 written++;
             }
         } catch (SimulatedDisk.CrashedException e) {
-            // The simulated power cut.
+            // Expected: the disk simulated a power failure.
         }
         disk.crash(random);
 

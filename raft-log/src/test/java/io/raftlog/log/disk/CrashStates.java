@@ -15,13 +15,13 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * All states in which a power cut at this moment can leave a disk: everything durable, and any subset of the other
- * changes, in their order. A write may also be torn.
+ * Enumerates the states in which a power failure could leave a disk. Each state has all durable changes and any subset
+ * of the others, applied in order. A write may also be torn.
  *
  * <p>Three kinds of torn writes are modelled: only the first half; only the second half, after zeros; only the length,
  * with zeros as bytes.
  *
- * <p>Immutable. Use an instance before the disk changes again.
+ * <p>Immutable. An instance is valid only until the disk changes.
  */
 public final class CrashStates {
     private static final int ABSENT = 0;
@@ -54,7 +54,7 @@ public final class CrashStates {
         return new CrashStates(disk);
     }
 
-    /** Number of states; some of them may be equal. */
+    /** Returns the number of crash states, including duplicates. */
     long count() {
         long count = 1;
         for (Change change : pending) {
@@ -81,7 +81,10 @@ public final class CrashStates {
                 .toArray());
     }
 
-    /** All states; if there are too many, the best, the worst and a random choice of the others. */
+    /**
+     * Returns all states or, if there are more than {@code limit}, the best, the worst and a random sample of the
+     * others.
+     */
     public List<SimulatedDisk> atMost(int limit, RandomGenerator random) {
         List<SimulatedDisk> states = new ArrayList<>();
         if (count() > limit) {

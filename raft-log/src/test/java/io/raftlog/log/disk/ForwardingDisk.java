@@ -10,10 +10,13 @@ import java.util.List;
 public class ForwardingDisk implements Disk {
     private final Disk disk = new LocalDisk();
 
-    /** Called before every operation that changes or forces something. */
+    /** A hook that is called before every mutating or syncing operation. */
     protected void beforeChange() throws IOException {}
 
-    /** Called in place of every force and directory sync. The default skips it, as no test cuts the power. */
+    /**
+     * A hook that replaces every force and directory sync. By default it does nothing, because these tests simulate no
+     * power failure.
+     */
     protected void onForce() throws IOException {}
 
     @Override

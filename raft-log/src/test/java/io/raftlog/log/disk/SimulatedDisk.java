@@ -16,12 +16,12 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * An in-memory disk that keeps every change until it is forced, and so knows all states that a power cut can leave, see
- * {@link CrashStates}.
+ * An in-memory disk that tracks unforced changes, so that it can produce every state that a power failure could leave;
+ * see {@link CrashStates}.
  *
- * <p>It guarantees what POSIX does and no more. A force makes the bytes and length of one file durable; syncing a
- * directory makes its names durable, in the order of the changes. Any other change may or may not survive a crash,
- * independently of the others: a later one without an earlier one, part of a write, a length without the bytes.
+ * <p>It gives only the guarantees of POSIX. A force makes the bytes and length of one file durable; syncing a directory
+ * makes its names durable, in the order of the changes. Any other change may or may not survive a crash, independently
+ * of the others. Changes may be reordered, a write may be torn, and a file may grow without its data.
  *
  * <p>Confined to one thread.
  */
@@ -40,7 +40,7 @@ public final class SimulatedDisk implements Disk {
     /** A change that is not durable yet. */
     sealed interface Change {}
 
-    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    @SuppressWarnings("ArrayRecordComponent") // Instances are never compared, so array equality does not matter.
     record Write(Content file, int position, byte[] bytes) implements Change {}
 
     record Resize(Content file, int size) implements Change {}
@@ -52,13 +52,13 @@ public final class SimulatedDisk implements Disk {
     /** An atomic rename: after a crash the file has exactly one of the two names. */
     record Rename(Path from, Path to, Content file) implements Change {}
 
-    /** Called before each operation that changes or forces something. */
+    /** A hook that is called before every mutating or syncing operation. */
     @FunctionalInterface
     public interface Step {
         void before(String operation) throws IOException;
     }
 
-    /** Thrown by every change after the count of {@link #crashAfter} has run out. */
+    /** Thrown by every mutating operation once the number of changes allowed by {@link #crashAfter} is used up. */
     public static final class CrashedException extends IOException {
         private static final long serialVersionUID = 1L;
     }
@@ -157,7 +157,7 @@ public final class SimulatedDisk implements Disk {
         return pending;
     }
 
-    /** The present content, forced or not. */
+    /** Returns the current content of all files, including unforced changes. */
     public Map<Path, byte[]> files() {
         Map<Path, byte[]> files = new TreeMap<>();
         names.forEach((name, content) -> files.put(name, content.current.clone()));
@@ -247,7 +247,7 @@ public final class SimulatedDisk implements Disk {
         if (change instanceof Unlink unlink) {
             return directory.equals(unlink.name().getParent());
         }
-        // Renames between directories are not used.
+        // Checking the target suffices, because the log never renames a file to another directory.
         return change instanceof Rename rename && directory.equals(rename.to().getParent());
     }
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A group of one member, whose state machine only records the calls. */
+/** Tests checkpoints with a single-member group whose state machine only records its calls. */
 class GroupCheckpointsTest {
     private static final UUID GROUP = new UUID(17, 43);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -132,7 +132,7 @@ class GroupCheckpointsTest {
                 new RaftHost.Config(1, folder.resolve("raft"), member.address(), Duration.ofMillis(300), NONE, policy);
         var opened = RaftHost.start(config, group -> new Machine());
         host = opened;
-        // A replica that stopped before its first entry does not know its members.
+        // Add the group again, because a replica that stopped before its first entry has no configuration.
         opened.addGroup(GROUP, List.of(member));
     }
 

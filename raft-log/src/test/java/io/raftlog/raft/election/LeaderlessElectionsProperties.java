@@ -15,7 +15,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** Nodes that start elections by themselves and compete with each other. */
+/** Tests the election schedule with simulated nodes that start elections independently. */
 class LeaderlessElectionsProperties {
     @Property(tries = 300)
     void aGroupWithAMajorityElectsALeaderInBoundedTime(
@@ -66,7 +66,7 @@ class LeaderlessElectionsProperties {
         votes.runFor(60_000);
 
         assertThat(votes.term()).isEqualTo(term);
-        // If node 1 is the leader, it starts no election.
+        // If node 1 happens to be the leader, it starts no election.
         assertThat(votes.tries() - tries).isLessThan(25);
         assertThat(votes.leader().orElseThrow() == 1 || votes.tries() > tries).isTrue();
     }
@@ -91,7 +91,10 @@ class LeaderlessElectionsProperties {
         assertThat(later).hasSize(LeaderlessElections.MAX_CONCURRENT_ELECTIONS);
     }
 
-    /** All groups are leaderless after a start of all nodes. Without the limit, all elections would time out. */
+    /**
+     * After a restart of the whole cluster all groups are leaderless. Without the concurrency limit, all elections
+     * would time out.
+     */
     @Property(tries = 3)
     void aThousandGroupsElectWithLimitedConcurrency(
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 1_500) int electionMs) {
@@ -150,7 +153,7 @@ class LeaderlessElectionsProperties {
         assertThat(elections.decide(groups).start()).hasSize(LeaderlessElections.MAX_CONCURRENT_ELECTIONS);
     }
 
-    /** Elections without a majority fail, and are repeated. */
+    /** Elections fail and are retried indefinitely while a majority is down. */
     @Property(tries = 20)
     void noGroupStarvesEvenIfAllElectionsFail(@ForAll long seed) {
         var elections = new LeaderlessElections(new Random(seed));

@@ -12,9 +12,9 @@ import java.util.UUID;
 import java.util.random.RandomGenerator;
 
 /**
- * One group on nodes with real {@link LeaderlessElections} and a small model of Raft's election: a candidate requests
- * pre-votes, then votes in a higher term. Logs are equal, and there is no other election timeout. Messages have random
- * delays; only those from and to dead nodes are lost.
+ * Simulates one group whose nodes run the real {@link LeaderlessElections} over a small model of Raft elections, in
+ * which a candidate requests pre-votes, and then votes, in a higher term. Logs are equal, and there is no other
+ * election timeout. Messages have random delays; only those from and to dead nodes are lost.
  */
 final class SimulatedVotes {
     private static final UUID GROUP = new UUID(1, 1);
@@ -141,7 +141,7 @@ final class SimulatedVotes {
         return tries;
     }
 
-    /** One round of requests; the first round is the pre-vote. */
+    /** One round of vote requests: either the pre-vote or the real vote. */
     private final class Ballot {
         private final Member candidate;
         private final boolean preVote;

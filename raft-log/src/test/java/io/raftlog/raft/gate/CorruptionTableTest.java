@@ -22,8 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A damaged replica must open with everything that was acknowledged, or not at all. Plain Ratis would open about half
- * of these damaged replicas with a shorter log.
+ * Tests that a damaged replica either opens with all acknowledged entries or is quarantined. Unmodified Ratis would
+ * open about half of these damaged replicas with a shorter log.
  *
  * <p>Each row runs twice: on the files of a killed process, whose checkpoint ends where the open segment begins, and on
  * those of a clean stop, whose checkpoint includes everything. Entries included in a checkpoint may be missing from the
@@ -65,7 +65,9 @@ class CorruptionTableTest {
         }
     }
 
-    /** Each start is a new term, and so a new segment of the Raft log. */
+    /**
+     * Writes the replica files on which the rows run. Each restart begins a new term, and so a new Raft log segment.
+     */
     @BeforeAll
     static void writeImages() throws Exception {
         Path live = images.resolve("stopped");

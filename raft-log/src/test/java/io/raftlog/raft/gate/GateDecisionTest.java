@@ -24,7 +24,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The start gate's rule, case by case. */
+/** Tests each case of {@link GateDecision}. */
 class GateDecisionTest {
     private static final DurableMarkContent NO_MARK = new DurableMarkContent.Absent();
 
@@ -277,7 +277,7 @@ class GateDecisionTest {
         }
     }
 
-    /** Leaves half of an entry and nothing after it. */
+    /** Truncates the log in the middle of the given entry. */
     private static void tear(SyntheticRaftLog log, int entry) throws IOException {
         SyntheticRaftLog.Place place = log.places.get(entry);
         byte[] bytes = Files.readAllBytes(place.file());

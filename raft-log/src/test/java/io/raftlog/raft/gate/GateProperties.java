@@ -31,13 +31,16 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.lifecycle.AfterTry;
 import net.jqwik.api.lifecycle.BeforeTry;
 
-/** However the files of a Raft log were damaged: if the gate admits it, it has every entry up to the durable mark. */
+/**
+ * Tests that a Raft log admitted by the start gate has every entry up to the durable mark, however its files were
+ * damaged.
+ */
 class GateProperties {
     private static final Disk DISK = new ForwardingDisk();
 
     private Path group;
 
-    /** A change to a file; position and length are in thousandths of the whole. */
+    /** A corruption of a file. Position and length are in thousandths of the file's size. */
     record Mutation(Kind kind, int file, int place, int length, int bit) {}
 
     enum Kind {

@@ -33,7 +33,7 @@ import net.jqwik.api.lifecycle.AfterTry;
 import net.jqwik.api.lifecycle.BeforeTry;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** With any content in its files, the start gate reports what is wrong and never throws. */
+/** Tests that the start gate never throws, and instead reports the problem, whatever its files contain. */
 class HostileGateFilesProperties {
     private static final UUID GROUP = new UUID(1, 2);
     private static final String REASON = "quarantine.reason";
@@ -82,7 +82,7 @@ class HostileGateFilesProperties {
         }
     }
 
-    /** Random content with a valid CRC. */
+    /** Decodes random slot content, as if it had passed the CRC check. */
     @Property(tries = 300)
     void anyBackupContentIsDecodedOrRejected(@ForAll byte[] content) {
         var slot = ByteBuffer.allocate(content.length + 16).put(content).rewind();

@@ -68,7 +68,7 @@ final class LonePartition implements AutoCloseable {
         return directory.resolve("partition");
     }
 
-    /** Returns why the replica is not opened; empty if it is. */
+    /** Starts the Raft server. Returns the quarantine reason, or empty if the replica was opened. */
     Optional<String> start(ReplicaHistory history) throws IOException {
         FailStop failStop = (reason, cause) -> {
             throw new AssertionError(reason, cause);
@@ -113,7 +113,7 @@ final class LonePartition implements AutoCloseable {
         assertThat(result).isInstanceOf(AppendResult.Appended.class);
     }
 
-    /** Every record that this leader returns. */
+    /** Reads the values of all records from this replica. */
     List<String> readAll() {
         var values = new ArrayList<String>();
         for (RecordBatch batch : batches()) {
@@ -152,7 +152,7 @@ final class LonePartition implements AutoCloseable {
                 .isEqualTo(new DurableMarkContent.At(RaftLogScanner.lastEntry(raftLog(directory), Long.MAX_VALUE))));
     }
 
-    /** Copies what is on disk now, which is what a killed process leaves. */
+    /** Copies a live replica's directory, which gives the state that a killed process would leave. */
     static void copy(Path from, Path to) throws IOException {
         try (Stream<Path> all = Files.walk(from)) {
             for (Path path : all.toList()) {

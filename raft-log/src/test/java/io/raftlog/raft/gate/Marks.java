@@ -4,7 +4,7 @@ import io.raftlog.log.disk.LocalDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Durable marks, for tests of other packages. */
+/** Gives tests in other packages access to durable marks. */
 public final class Marks {
     private Marks() {}
 

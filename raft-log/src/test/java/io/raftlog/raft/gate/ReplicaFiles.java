@@ -98,7 +98,10 @@ record ReplicaFiles(Path directory) {
         Files.write(file, Arrays.copyOf(Files.readAllBytes(file), size));
     }
 
-    /** The entries here are shorter than 128 bytes, so their length is one byte. */
+    /**
+     * Corrupts the length field of an entry. The entries in these tests are shorter than 128 bytes, so the field is one
+     * byte.
+     */
     void addToLength(Path file, int entry, int more) throws IOException {
         int at = entryEnds(file).get(entry - 1);
         byte[] bytes = Files.readAllBytes(file);

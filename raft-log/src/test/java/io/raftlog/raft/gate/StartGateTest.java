@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The state that the start gate keeps across restarts. */
+/** Tests the state that the start gate keeps across restarts. */
 class StartGateTest {
     private static final UUID GROUP = new UUID(17, 42);
 
@@ -148,7 +148,7 @@ class StartGateTest {
                 .close();
     }
 
-    /** Has the data of entries up to {@code last}, inclusive. */
+    /** State machine files that contain the data of all entries up to {@code last}, inclusive. */
     private record FilesUpTo(long last, Path directory) implements ReplicaFiles {
         @Override
         public Optional<String> problemWith(EntryPosition entry, ByteBuffer command, Depth depth) {

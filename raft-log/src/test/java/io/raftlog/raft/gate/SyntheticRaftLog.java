@@ -14,7 +14,10 @@ import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 
-/** Writes a Raft log like Ratis does, but without Ratis: one term for each segment, the last one open. */
+/**
+ * Writes Raft log files in Ratis' format without running Ratis. Each segment has its own term, and the last segment is
+ * open.
+ */
 final class SyntheticRaftLog {
     private static final int PREALLOCATED = 64;
 

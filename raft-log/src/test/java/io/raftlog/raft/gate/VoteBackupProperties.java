@@ -31,15 +31,15 @@ import net.jqwik.api.lifecycle.AfterTry;
 import net.jqwik.api.lifecycle.BeforeTry;
 
 /**
- * A replica sends at most one vote in each term, and terms only rise, even if its vote file is damaged and Ratis votes
- * twice.
+ * Tests that a replica sends at most one vote per term, and that its term never decreases, even if its vote file is
+ * damaged and Ratis votes twice.
  */
 class VoteBackupProperties {
     private static final Disk DISK = new ForwardingDisk();
 
     private Path group = Path.of("");
 
-    /** An event that Raft allows; each raises the term by {@code terms}. */
+    /** An event in a replica's voting history, which raises the term by {@code terms}. */
     record Event(Kind kind, int terms, String member) {}
 
     enum Kind {
@@ -173,7 +173,10 @@ class VoteBackupProperties {
         Files.write(file, vote.raftMeta().toByteArray());
     }
 
-    /** Does what the gate does; the entries are in a checkpoint. Empty if the replica is quarantined. */
+    /**
+     * Simulates a restart through the start gate, with all entries in a checkpoint. Returns the vote afterwards, or
+     * empty if the replica is quarantined.
+     */
     private Optional<Vote> start(EntryPosition last) throws IOException {
         GateVerdict verdict = GateDecision.decide(
                 RaftLogScanner.scan(group, last, EntryCheck.NOTHING),

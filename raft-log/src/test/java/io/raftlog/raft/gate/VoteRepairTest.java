@@ -27,7 +27,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How the gate handles damaged votes and members, case by case. */
+/** Tests how the start gate handles damaged vote and membership files. */
 class VoteRepairTest {
     @TempDir
     Path group;
@@ -151,7 +151,7 @@ class VoteRepairTest {
         }
     }
 
-    /** The replica may have sent another vote in its present term, so it continues in the next term. */
+    /** The replica may have sent a different vote in its current term, so it must continue in the next term. */
     @Test
     void withoutAValidBackupAReplicaDoesNotVoteInItsPresentTerm() throws IOException {
         new SyntheticRaftLog(group, 0, List.of(5));
@@ -222,7 +222,7 @@ class VoteRepairTest {
         void of(Path file) throws IOException;
     }
 
-    /** Files as left by a full disk, by a torn write, and with invalid content. */
+    /** Ways to damage a file: a write to a full disk, a torn write, and invalid content. */
     private static final List<Loss> LOSSES = List.of(
             file -> Files.write(file, new byte[0]),
             file -> Files.write(file, new byte[] {'t', 'e', 'r'}),

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RaftHostTest {
     private static final UUID GROUP = new UUID(17, 42);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
-    /** An election timeout that no test reaches. */
+    /** An election timeout that is long enough never to expire during a test. */
     private static final Duration NEVER = Duration.ofMinutes(10);
 
     private static final String APPEND = "RaftServerImpl.appendEntries";
@@ -311,7 +311,8 @@ class RaftHostTest {
                 return true;
             });
 
-            // Propose through the group: the host would retry after a while, and the retry would wake the sender.
+            // Propose through the group handle, because the host's own retry would wake the appender and hide a missing
+            // append retry.
             RaftGroupHandle group =
                     Objects.requireNonNull(machines.get(leader)).group.join();
             assertThat(group.propose(ByteBuffer.wrap(new byte[] {1, 2, 3}), List.of()))

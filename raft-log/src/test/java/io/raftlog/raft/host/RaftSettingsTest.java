@@ -9,7 +9,7 @@ import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.junit.jupiter.api.Test;
 
-/** The Ratis settings on which raftlog's guarantees depend. */
+/** Tests the Ratis settings on which raftlog's guarantees depend. */
 class RaftSettingsTest {
     private final RaftProperties properties = RaftSettings.of(
             new RaftHost.Config(

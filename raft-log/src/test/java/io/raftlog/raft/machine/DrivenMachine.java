@@ -31,8 +31,8 @@ import org.apache.ratis.util.SizeInBytes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the calls that Ratis makes to a log-backed state machine, in the order that a test chooses. The test also
- * controls the group.
+ * Drives a log-backed state machine as Ratis would, against a stubbed group, so that a test controls the order of the
+ * calls.
  */
 final class DrivenMachine {
     static final long TERM = 3;
@@ -74,7 +74,7 @@ final class DrivenMachine {
         ratis.initialize(server, groupId, storage);
     }
 
-    /** From now on this replica leads, and these are the next entries for its followers. */
+    /** Makes this replica the leader, with the given next index for each follower. */
     void lead(long... next) {
         followersNext = next;
     }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Entry data is read from memory as long as necessary, and then from the state machine's files. */
+/** Tests when entry data is read from the cache, and when from the state machine's files. */
 class RatisLogBackedStateMachineTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final ByteString OLD = ByteString.copyFromUtf8("of the leader before");
@@ -76,10 +76,7 @@ class RatisLogBackedStateMachineTest {
         assertThat(unreplicated).hasValue(0);
     }
 
-    /**
-     * Ratis announces a truncation, and the entries that replace the truncated ones, before it flushes what it wrote
-     * earlier.
-     */
+    /** Ratis may report a truncation and the replacement entries before it flushes earlier writes. */
     @Test
     void anUnflushedEntryIsReadFromMemory() throws Exception {
         var files = new Files();
@@ -173,7 +170,7 @@ class RatisLogBackedStateMachineTest {
         machine.apply(index);
     }
 
-    /** Controls when files are flushed, with what result, and whether they can be read. */
+    /** A state machine for which the test controls the timing and result of flushes, and whether reads succeed. */
     private static final class Files extends PlainLogMachine {
         private final CompletableFuture<Void> flushing = new CompletableFuture<>();
         private volatile Runnable duringFlush = () -> {};

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A state larger than a frame, sent over the connection that all other messages use. */
+/** Tests the transfer of a state that is larger than a frame, over the connection shared with all other messages. */
 class LargeStateTest {
     private static final UUID LARGE = new UUID(17, 1);
     private static final UUID BLOCKED = new UUID(17, 2);
@@ -45,7 +45,7 @@ class LargeStateTest {
     private RaftHost client;
     private RaftHost server;
 
-    /** Has the state that the test sets. */
+    /** A state machine that serves the state set by the test. */
     private final class Stateful implements ReplicatedStateMachine {
         private final UUID group;
 

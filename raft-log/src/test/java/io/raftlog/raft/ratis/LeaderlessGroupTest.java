@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three Raft servers with an election timeout of ten minutes: after the first election only {@code LeaderlessElections}
- * can start another in time.
+ * Tests three Raft servers with an election timeout of ten minutes, so that only {@code LeaderlessElections} can retry
+ * an election before the test times out.
  */
 @Slow("waits for failed elections to be retried")
 class LeaderlessGroupTest {

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Steps of an election that Ratis may execute late, without the replica's lock. Their timing cannot be arranged, so the
- * test calls them directly.
+ * Tests election steps that Ratis may execute late, because it does not hold the replica's lock. The race cannot be
+ * provoked reliably, so the tests invoke the steps directly.
  */
 class OvertakenElectionTest {
     private static final UUID GROUP = new UUID(19, 45);
@@ -81,7 +81,7 @@ class OvertakenElectionTest {
             // The leader must step down, and rejects proposals until it has.
             await().atMost(DEADLINE)
                     .untilAsserted(() -> assertThat(propose(host, alone)).succeedsWithin(DEADLINE));
-            // A single replica commits whatever it has appended.
+            // In a single-member group every appended entry is committed, so the rejected command was never appended.
             assertThat(appliedSizes).contains(3).doesNotContain(2);
             assertThat(halts).isEmpty();
         }

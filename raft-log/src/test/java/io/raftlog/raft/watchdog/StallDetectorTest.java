@@ -66,7 +66,7 @@ class StallDetectorTest {
         assertThat(detector.check(busy(200, MAX_STALLED_CHECKS + 20))).isPresent();
     }
 
-    /** Few groups still wait when the last one is served, but it began to wait among many. */
+    /** The last group in the queue must keep the higher threshold from when many groups were waiting. */
     @Test
     void theLastGroupMayWaitUntilAllOthersWereServed() {
         int groups = 200;
@@ -116,7 +116,7 @@ class StallDetectorTest {
         return new GroupProgress(id, false, false, last, flushed, committed, applied);
     }
 
-    /** The result of the last of {@code count} checks. */
+    /** Runs {@code count} checks with the same progress, and returns the result of the last one. */
     private Optional<StallDetector.Stall> checks(int count, GroupProgress progress) {
         Optional<StallDetector.Stall> stall = Optional.empty();
         for (int i = 0; i < count; i++) {

@@ -20,7 +20,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A Raft host halts its process only if a group closes unexpectedly. */
+/** Tests that a Raft host halts the process only if a group closes unexpectedly. */
 class UnexpectedCloseTest {
     private static final UUID GROUP = new UUID(17, 42);
     private static final Duration DEADLINE = Duration.ofSeconds(30);

@@ -8,7 +8,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.junit.jupiter.api.Test;
 
-/** The votes that node 1 has received. */
+/** Tests {@link GrantedVotes} from the point of view of node 1. */
 class GrantedVotesTest {
     private static final RaftPeerId N2 = RaftPeerId.valueOf("n2");
     private static final RaftPeerId N3 = RaftPeerId.valueOf("n3");
@@ -65,7 +65,9 @@ class GrantedVotesTest {
         assertThat(granted.elect(changing, 4)).isTrue();
     }
 
-    /** No other member can be elected without the vote of the only old one. */
+    /**
+     * The sole member of the old configuration needs no votes, because no other member can be elected without its vote.
+     */
     @Test
     void theOnlyOldMemberNeedsNoVotes() {
         assertThat(granted.elect(new FakeLeader(Set.of(1, 2), Set.of(1)).division, 4))

@@ -24,7 +24,7 @@ class LogWriterSignalTest {
     @TempDir
     private Path folder;
 
-    /** Plain Ratis polls once a second, and a group that closes waits for the next poll. */
+    /** Unmodified Ratis polls once a second, so closing a group would have to wait for the next poll. */
     @Test
     void theLogWriterSleepsUntilThereIsWorkOrItsGroupCloses() throws Exception {
         List<RaftMember> alone = LoopbackMembers.of(1);

@@ -45,7 +45,9 @@ class ProposalPermitsTest {
         }
     }
 
-    /** Closes the leader's limits during an apply, which is the first thing that a step-down does to proposals. */
+    /**
+     * A state machine that closes the leader's proposal semaphores during an apply, as a concurrent step-down would.
+     */
     private final class ClosingMachine implements ReplicatedStateMachine {
         @Override
         public void opened(RaftGroupHandle handle) {

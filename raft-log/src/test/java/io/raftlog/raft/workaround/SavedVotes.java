@@ -39,7 +39,7 @@ public final class SavedVotes {
         }
     }
 
-    /** The members, whichever entry names them. */
+    /** Extracts the configuration from a serialized entry, ignoring the entry's term and index. */
     private static Optional<RaftConfigurationProto> members(Optional<ByteString> entry)
             throws InvalidProtocolBufferException {
         return entry.isEmpty()
