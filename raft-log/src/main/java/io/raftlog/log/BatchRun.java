@@ -29,7 +29,8 @@ record BatchRun(List<BatchSpan> spans, List<ByteBuffer> bytes, int sizeBytes, lo
         }
         long given = bytes.stream().mapToLong(ByteBuffer::remaining).sum();
         if (given != total) {
-            throw new IllegalArgumentException("batches of " + total + " bytes come with " + given + " bytes");
+            throw new IllegalArgumentException(
+                    "batches of " + total + " bytes were given a buffer of " + given + " bytes");
         }
         if (total > Integer.MAX_VALUE || end - offset > Integer.MAX_VALUE) {
             throw new IllegalArgumentException("one append of " + total + " bytes and " + (end - offset)

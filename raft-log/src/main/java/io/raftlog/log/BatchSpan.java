@@ -21,7 +21,7 @@ public record BatchSpan(
     public BatchSpan {
         if (baseOffset < 0 || nextOffset <= baseOffset || sizeBytes <= 0) {
             throw new IllegalArgumentException(
-                    "no batch spans offsets " + baseOffset + " to " + nextOffset + " in " + sizeBytes + " bytes");
+                    "invalid batch: offsets " + baseOffset + " to " + nextOffset + " in " + sizeBytes + " bytes");
         }
     }
 

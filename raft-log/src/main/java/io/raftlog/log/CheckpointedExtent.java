@@ -14,7 +14,7 @@ public record CheckpointedExtent(long startOffset, long endOffset) {
 
     public CheckpointedExtent {
         if (startOffset < 0 || endOffset < startOffset) {
-            throw new IllegalArgumentException("a log from offset " + startOffset + " to " + endOffset);
+            throw new IllegalArgumentException("invalid log extent from offset " + startOffset + " to " + endOffset);
         }
     }
 }

@@ -26,8 +26,8 @@ public record CompactionPolicy(long deleteRetentionMs, long minLagMs, long maxLa
 
     public CompactionPolicy {
         if (deleteRetentionMs < 0 || minLagMs < 0 || maxLagMs < minLagMs || minDirtyRatio < 0 || minDirtyRatio > 1) {
-            throw new IllegalArgumentException("no compaction with delete retention " + deleteRetentionMs + ", lag "
-                    + minLagMs + ".." + maxLagMs + ", dirty ratio " + minDirtyRatio);
+            throw new IllegalArgumentException("invalid compaction policy: delete retention " + deleteRetentionMs
+                    + ", lag " + minLagMs + ".." + maxLagMs + ", dirty ratio " + minDirtyRatio);
         }
     }
 

@@ -98,7 +98,7 @@ final class LogAccess {
             throw new LogClosedException(directory, null);
         }
         if (failed) {
-            throw new IOException(directory + " failed before: what is on disk is unknown until it is opened again");
+            throw new IOException(directory + " failed before: its on-disk state is unknown until it is reopened");
         }
     }
 }

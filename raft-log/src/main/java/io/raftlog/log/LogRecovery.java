@@ -92,7 +92,7 @@ final class LogRecovery {
             throw new CorruptLogException(
                     new SegmentFiles(directory, expected).log(),
                     0,
-                    "is missing: the log began there or before, and what is left of it begins at offset " + found);
+                    "is missing: the first remaining segment begins at offset " + found);
         }
     }
 

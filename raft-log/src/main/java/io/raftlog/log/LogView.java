@@ -99,7 +99,7 @@ record LogView(List<Segment> segments, int activeBytes, long endOffset, long tru
 
     LogView without(Segment first) {
         if (active() == first || segments.get(0) != first) {
-            throw new IllegalStateException(first.path() + " is not the first of several");
+            throw new IllegalStateException(first.path() + " is not the oldest sealed segment");
         }
         return new LogView(segments.subList(1, segments.size()), activeBytes, endOffset, truncations);
     }

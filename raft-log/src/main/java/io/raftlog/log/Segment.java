@@ -232,7 +232,7 @@ public final class Segment {
             throw new BatchMissingException(
                     path(),
                     position,
-                    length + " bytes from offset " + baseOffset + " on are not here, the file ends at byte " + limit);
+                    length + " bytes from offset " + baseOffset + " on are missing: the file ends at byte " + limit);
         }
         return bytesAt(position, length);
     }

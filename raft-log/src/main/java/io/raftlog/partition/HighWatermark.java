@@ -32,7 +32,7 @@ final class HighWatermark {
 
     void advance(long to) {
         if (to < offset) {
-            throw new IllegalStateException("readers' offset would go back from " + offset + " to " + to);
+            throw new IllegalStateException("the readable offset would decrease from " + offset + " to " + to);
         }
         offset = to;
         wake(false);

@@ -97,7 +97,7 @@ final class LeaderTerms {
                 executor,
                 () -> settle(ofTerm),
                 new ProposalPacer(System::nanoTime));
-        LOG.debug("partition {} takes appends in term {} from offset {}", id, ofTerm, applied.nextOffset());
+        LOG.debug("partition {} accepts appends in term {} from offset {}", id, ofTerm, applied.nextOffset());
         wakeReaders.run();
     }
 

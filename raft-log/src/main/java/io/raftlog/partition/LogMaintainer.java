@@ -140,7 +140,7 @@ public final class LogMaintainer {
             if (result instanceof AppendResult.Appended) {
                 LOG.info("partition {}: retention moved the log start from offset {} to {}", id, from, to);
             } else if (result instanceof AppendResult.Refused refused) {
-                LOG.info("partition {}: retention will try again: {}", id, refused.refusal());
+                LOG.info("partition {}: retention will retry: {}", id, refused.refusal());
             }
         });
     }
@@ -229,7 +229,7 @@ public final class LogMaintainer {
         CleaningResult result = cleaner.clean(log(), work.endOffset(), work.deleteRetentionMs(), nowMs);
         progress = result.progress();
         LOG.info(
-                "partition {}: compacted up to offset {}, {} records and {} of {} bytes less",
+                "partition {}: compacted up to offset {}, removed {} records and {} of {} bytes",
                 id,
                 result.progress().firstDirtyOffset(),
                 result.removedRecords(),

@@ -204,7 +204,7 @@ final class PartitionLeader {
             // twice.
             return new Admission.Refused(new Refusal(
                     ErrorCode.LIMIT_EXCEEDED,
-                    "the partition has state of " + limits.maxProducers()
+                    "the partition has state for " + limits.maxProducers()
                             + " producers, the limit; idle ones expire after 15 minutes",
                     "reuse producers instead of creating new ones, or raise partition.max.producers on every node"));
         }

@@ -225,7 +225,7 @@ public final class PartitionReplica implements LocalPartition {
     }
 
     private Refusal notLeader() {
-        return Refusal.of(ErrorCode.NOT_LEADER, "this node does not lead partition " + id + " or has just begun to");
+        return Refusal.of(ErrorCode.NOT_LEADER, "this node does not lead partition " + id + ", or is not ready to yet");
     }
 
     /**

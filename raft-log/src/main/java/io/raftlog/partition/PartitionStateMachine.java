@@ -263,7 +263,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
             throw new CorruptLogException(
                     current.log().directory(),
                     current.writes().endOffset(),
-                    "the partition log ends, but " + position + " reaches to offset " + applied.nextOffset()
+                    "the partition log ends here, but " + position + " extends to offset " + applied.nextOffset()
                             + ": acknowledged bytes are missing");
         }
         highWatermark.advance(applied.nextOffset());

@@ -63,7 +63,7 @@ final class ProducerSequence {
         return admission instanceof Admission.Accepted && !fitsTransaction(batch.transaction())
                 ? refused(
                         ErrorCode.INVALID_TRANSACTION_STATE,
-                        "producer %d writes to %s, but its latest one here is %s"
+                        "producer %d writes to %s, but its latest transaction in this partition is %s"
                                 .formatted(batch.producerId(), describe(batch.transaction()), transaction))
                 : admission;
     }
@@ -88,7 +88,7 @@ final class ProducerSequence {
         if (batch.producerEpoch() < epoch) {
             return refused(
                     ErrorCode.STALE_PRODUCER_EPOCH,
-                    "producer %d writes with epoch %d, epoch %d has taken over"
+                    "producer %d with epoch %d was fenced by epoch %d"
                             .formatted(batch.producerId(), batch.producerEpoch(), epoch));
         }
         if (batch.producerEpoch() > epoch) {
@@ -191,7 +191,7 @@ final class ProducerSequence {
     static Admission unknown(BatchMeta batch) {
         return refused(
                 ErrorCode.UNKNOWN_PRODUCER,
-                "producer %d begins with sequence %d, but the partition has no state of it"
+                "producer %d begins with sequence %d, but the partition has no state for it"
                         .formatted(batch.producerId(), batch.baseSequence()));
     }
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class BatchRunTest {
     @Test
-    void itEndsWhereItsLastBatchEndsAndIsAsLargeAsAll() {
+    void aRunHasTheEndOffsetAndTotalSizeOfItsBatches() {
         BatchRun run = BatchRun.following(5, List.of(span(5, 8, 100), span(8, 9, 70)), bytes(150, 20));
 
         assertThat(run.endOffset()).isEqualTo(9);
@@ -27,7 +27,7 @@ class BatchRunTest {
     }
 
     @Test
-    void holesAndOverlapsAreRefused() {
+    void gapsAndOverlapsAreRefused() {
         refused(5, List.of(span(6, 8, 100)), bytes(100), "offset 5 is expected");
         refused(5, List.of(span(4, 8, 100)), bytes(100), "offset 5 is expected");
         refused(5, List.of(span(5, 8, 100), span(9, 10, 100)), bytes(200), "offset 8 is expected");
@@ -36,9 +36,9 @@ class BatchRunTest {
 
     @Test
     void bytesThatDoNotMatchTheBatchesAreRejected() {
-        refused(5, List.of(span(5, 8, 100)), bytes(99), "100 bytes come with 99");
-        refused(5, List.of(span(5, 8, 100)), bytes(100, 1), "100 bytes come with 101");
-        refused(5, List.of(), bytes(1), "0 bytes come with 1");
+        refused(5, List.of(span(5, 8, 100)), bytes(99), "100 bytes were given a buffer of 99");
+        refused(5, List.of(span(5, 8, 100)), bytes(100, 1), "100 bytes were given a buffer of 101");
+        refused(5, List.of(), bytes(1), "0 bytes were given a buffer of 1");
     }
 
     @Test

@@ -17,7 +17,7 @@ class CompactionPolicyTest {
             new SegmentInfo(30, 35, 100, 9_000, 9_500, true));
 
     @Test
-    void itIsDueWhenMoreThanTheRatioIsDirty() {
+    void compactionIsDueAboveTheMinimumDirtyRatio() {
         assertThat(work(HALF_DIRTY, 10, 35).due()).isTrue();
         assertThat(work(HALF_DIRTY, 20, 35).due()).isFalse();
         assertThat(work(HALF_DIRTY, 10, 35).endOffset()).isEqualTo(30);

@@ -212,16 +212,18 @@ class CompactionProperties {
             List<Entry> left = KeyedLog.entries(log);
             Map<Long, Entry> byOffset = new HashMap<>();
             left.forEach(entry -> byOffset.put(entry.offset(), entry));
-            assertThat(left).as("nothing twice").hasSize(byOffset.size());
+            assertThat(left).as("no duplicate offsets").hasSize(byOffset.size());
             for (Entry written : model) {
                 Entry found = byOffset.remove(written.offset());
                 if (found == null) {
-                    assertThat(mayBeGone(written)).as("%s is gone", written).isTrue();
+                    assertThat(mayBeGone(written))
+                            .as("%s may be removed", written)
+                            .isTrue();
                 } else {
                     assertThat(found).isEqualTo(written);
                 }
             }
-            assertThat(byOffset).as("nothing that was not written").isEmpty();
+            assertThat(byOffset).as("records that were never written").isEmpty();
             assertThat(KeyedLog.stateAfter(left)).isEqualTo(KeyedLog.stateAfter(model));
             checkRandomTimeSearch(left);
         }

@@ -99,7 +99,7 @@ class ConcurrencyTest {
     }
 
     @Test
-    void batchesThatWereFoundCanBeSentAfterTheirFileIsGone() throws Exception {
+    void foundBatchesCanBeSentAfterTheirFileIsDeleted() throws Exception {
         try (PartitionLog log = PartitionLog.open(directory, SETTINGS)) {
             List<Batch> batches = Batches.appendSingly(log, 100, 100);
             StoredBatches found = log.find(0, 100, 400);

@@ -141,7 +141,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void appendsThatLeaveAHoleAreRefusedBeforeAnythingIsWritten() throws IOException {
+    void appendsThatLeaveAGapAreRefusedBeforeAnythingIsWritten() throws IOException {
         try (PartitionLog log = PartitionLog.open(directory, SETTINGS)) {
             Batch batch = batch(1, 10, 1);
 

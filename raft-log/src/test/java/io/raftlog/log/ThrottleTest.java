@@ -25,7 +25,7 @@ class ThrottleTest {
     }
 
     @Test
-    void unusedRateIsNotSavedForLong() {
+    void theBurstAfterAnIdlePeriodIsLimited() {
         throttle.reserve(1_000);
         now += Duration.ofHours(1).toNanos();
         long begin = now;

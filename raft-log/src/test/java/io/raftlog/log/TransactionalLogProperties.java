@@ -44,7 +44,7 @@ class TransactionalLogProperties {
     private static final long DELETE_RETENTION_MS = 50;
 
     @Property(tries = 150)
-    void aReaderOfCommittedRecordsSeesExactlyThose(@ForAll long seed) throws IOException {
+    void readCommittedSeesExactlyTheCommittedRecords(@ForAll long seed) throws IOException {
         Scenario scenario = new Scenario(new Random(seed));
         for (int step = 0; step < 120; step++) {
             scenario.step();

@@ -64,7 +64,7 @@ class KilledReplicaTest {
     }
 
     @Test
-    void everyRecordIsThereOnceAndInOrderWhicheverReplicaIsKilled() {
+    void everyRecordIsStoredOnceAndInOrderWhicheverReplicaIsKilled() {
         IntStream.rangeClosed(1, 3).forEach(this::start);
         int records = 180;
         int victim = 0;
@@ -107,7 +107,7 @@ class KilledReplicaTest {
                     .until(() -> tryLeader(request, expectedPattern), Optional::isPresent)
                     .orElseThrow();
         } catch (ConditionTimeoutException e) {
-            throw new AssertionError("no leader answered \"" + request + "\": " + statuses(), e);
+            throw new AssertionError("no leader responded to \"" + request + "\": " + statuses(), e);
         }
     }
 
@@ -147,7 +147,7 @@ class KilledReplicaTest {
             replicas[node] = new Replica(process, process.outputWriter(UTF_8), process.inputReader(UTF_8));
             String response = replicas[node].responses().readLine();
             assertThat(response)
-                    .as(() -> "node " + node + " says: " + errorsOf(node))
+                    .as(() -> "node " + node + " logged: " + errorsOf(node))
                     .isEqualTo("ready");
         } catch (IOException e) {
             throw new UncheckedIOException(e);

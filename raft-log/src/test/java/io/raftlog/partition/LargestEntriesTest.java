@@ -69,7 +69,7 @@ class LargestEntriesTest {
 
     /** Restoring a partition from a backup creates such empty batches in place of deleted records. */
     @Test
-    void batchesThatTakeTheOffsetsOfAWholeSegmentReachAFollowerThatWasDown() throws Exception {
+    void batchesThatSpanAWholeSegmentsOffsetsReachAFollowerThatWasDown() throws Exception {
         List<ByteBuffer> gaps = new ArrayList<>();
         int sequence = 0;
         for (int i = 0; i < 3; i++) {

@@ -101,7 +101,7 @@ class LeaderTermsTest {
     }
 
     @Test
-    void aTermWhoseStartIsReportedAfterItsEndEndsWithTheFirstProposal() {
+    void aStaleLeaderTermEndsWithItsFirstFailedProposal() {
         terms.begin(TERM);
         group.leads = false;
         leader().append(List.of(Batches.of("a"))).get(0);

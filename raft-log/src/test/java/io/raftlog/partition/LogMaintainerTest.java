@@ -126,7 +126,7 @@ class LogMaintainerTest {
     }
 
     @Test
-    void whenEverythingIsOldNothingIsLeft() throws IOException {
+    void allSegmentsAreDeletedWhenAllHaveExpired() throws IOException {
         maintainer.setPolicy(withRetention(new RetentionPolicy(SECOND, -1)));
         append("a", 1_000);
         append("b", 1_000);

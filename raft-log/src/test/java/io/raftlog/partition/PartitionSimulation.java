@@ -301,7 +301,7 @@ final class PartitionSimulation {
                 receive(current);
             }
         }
-        assertThat(producer.isIdle()).as("all is settled in the end").isTrue();
+        assertThat(producer.isIdle()).as("all batches are completed").isTrue();
         connections.forEach(late -> {
             while (!late.requests.isEmpty()) {
                 deliver(late);
@@ -321,7 +321,7 @@ final class PartitionSimulation {
         }
         assertThat(log.keySet()).as("no gaps").hasSize((int)
                 first.machine().highWatermark().offset());
-        assertThat(log.values()).as("nothing twice").doesNotHaveDuplicates();
+        assertThat(log.values()).as("no duplicates").doesNotHaveDuplicates();
         readers.verify(log);
         counts.withheld += readers.withheldAndTruncated(log);
         verifySettled(log);
@@ -329,7 +329,7 @@ final class PartitionSimulation {
 
     private void verifySettled(Map<Long, String> log) {
         List<Settled> settled = producer.settled();
-        assertThat(settled).as("each once").hasSize(producer.added());
+        assertThat(settled).as("one result per batch").hasSize(producer.added());
         long end = 0;
         for (int number = 0; number < settled.size(); number++) {
             Settled batch = settled.get(number);
@@ -338,12 +338,14 @@ final class PartitionSimulation {
                 long base = batch.baseOffset().get();
                 assertThat(base).as("acknowledged in the order of sending").isGreaterThanOrEqualTo(end);
                 for (int i = 0; i < batch.count(); i++) {
-                    assertThat(log).as("acknowledged, and not there").containsEntry(base + i, number + ":" + i);
+                    assertThat(log).as("acknowledged records are in the log").containsEntry(base + i, number + ":" + i);
                 }
                 end = base + batch.count();
             }
             if (batch.certainlyNot()) {
-                assertThat(log.values()).as("certainly not appended").doesNotContain(number + ":0");
+                assertThat(log.values())
+                        .as("refused records are not in the log")
+                        .doesNotContain(number + ":0");
             }
         }
     }

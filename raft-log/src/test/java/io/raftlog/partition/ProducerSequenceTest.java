@@ -30,7 +30,7 @@ class ProducerSequenceTest {
     }
 
     @Test
-    void aBatchThatOverlapsAnAppendedOneIsNoDuplicate() {
+    void aBatchThatOverlapsAnAppendedOneIsNotADuplicate() {
         append(batch(0, 3));
 
         assertThat(state.decide(batch(1, 3)))

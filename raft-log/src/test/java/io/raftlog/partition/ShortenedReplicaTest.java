@@ -77,7 +77,7 @@ class ShortenedReplicaTest {
         assertThat(cluster.quarantined()).containsOnlyKeys(shortened);
         assertThat(cluster.quarantined().get(shortened))
                 .contains("the Raft log in")
-                .contains("knows entry");
+                .contains("records entry");
         AppendResult alone =
                 cluster.replica(lagging).append(Batches.of("too early")).get(30, TimeUnit.SECONDS);
         assertThat(((AppendResult.Refused) alone).refusal().code()).isEqualTo(ErrorCode.NOT_LEADER);

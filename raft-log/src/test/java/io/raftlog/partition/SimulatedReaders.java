@@ -59,8 +59,9 @@ final class SimulatedReaders {
      * @param log the final log, which is equal on all replicas
      */
     void verify(Map<Long, String> log) {
-        seen.forEach(
-                (offset, value) -> assertThat(log).as("read once, and gone").containsEntry(offset, value));
+        seen.forEach((offset, value) -> assertThat(log)
+                .as("records that were read are still in the log")
+                .containsEntry(offset, value));
     }
 
     /**

@@ -220,7 +220,7 @@ final class SimulatedReplica implements RaftGroupHandle {
 
     /** Removes the entries from {@code index} on, which conflict with a new leader's. */
     void truncate(int index) {
-        assertThat(index).as("cut of node %d", id).isGreaterThanOrEqualTo(committed);
+        assertThat(index).as("truncation index of node %d", id).isGreaterThanOrEqualTo(committed);
         log.subList(index, log.size()).clear();
         tasks.add(new Task(index, null));
         machine.truncate(index);

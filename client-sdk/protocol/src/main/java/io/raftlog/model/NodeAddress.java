@@ -76,7 +76,7 @@ public record NodeAddress(String host, int port) {
             throw new IllegalArgumentException(
                     "\"" + this + "\": no connection can be made to the host \"" + host + "\": "
                             + (host.indexOf(':') >= 0
-                                    ? "it is no IPv6 address"
+                                    ? "it is not a valid IPv6 address"
                                     : "a name has letters, digits and inner hyphens, with single dots between its parts, of"
                                             + " which the last begins with a letter"));
         }

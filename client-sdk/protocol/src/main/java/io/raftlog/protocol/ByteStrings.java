@@ -39,7 +39,7 @@ public final class ByteStrings {
         try {
             UnsafeByteOperations.unsafeWriteTo(bytes, array);
         } catch (IOException e) {
-            throw new AssertionError("memory cannot fail", e);
+            throw new AssertionError("an in-memory write failed", e);
         }
         ByteBuffer shared = array.buffer;
         return shared != null && shared.remaining() == bytes.size() ? shared : ByteBuffer.wrap(bytes.toByteArray());

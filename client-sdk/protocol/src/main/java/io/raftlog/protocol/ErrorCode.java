@@ -40,14 +40,22 @@ public enum ErrorCode {
     CHANGE_IN_PROGRESS(1022, true, DID_NOT_HAPPEN, "Another change of the same replicas is in progress."),
     NODE_IN_USE(1023, false, DID_NOT_HAPPEN, "The node still holds replicas."),
 
-    NOT_LEADER(2001, true, DID_NOT_HAPPEN, "Another node leads the partition, or none does yet."),
+    NOT_LEADER(
+            2001,
+            true,
+            DID_NOT_HAPPEN,
+            "This node is not the leader of the partition; a leader may not be elected yet."),
     LEADERSHIP_LOST(2002, true, UNKNOWN, "The leader stepped down before the write was committed."),
     BUSY(2003, true, DID_NOT_HAPPEN, "Too many requests are in flight; retry shortly."),
     NOT_READY(2004, true, DID_NOT_HAPPEN, "The node is starting or stopping."),
     METADATA_UNAVAILABLE(2005, true, UNKNOWN, "The metadata group did not respond in time."),
     REPLICA_NOT_HERE(2006, true, DID_NOT_HAPPEN, "The node has no replica of the partition."),
     READ_UNAVAILABLE(2007, true, DID_NOT_HAPPEN, "The leader could not confirm in time that it still leads."),
-    NOT_COORDINATOR(2008, true, DID_NOT_HAPPEN, "Another node coordinates the consumer groups, or none does yet."),
+    NOT_COORDINATOR(
+            2008,
+            true,
+            DID_NOT_HAPPEN,
+            "This node is not the group coordinator; a coordinator may not be elected yet."),
     COORDINATOR_LOADING(2009, true, DID_NOT_HAPPEN, "The group coordinator is loading its state."),
     WRONG_CLUSTER(2010, true, DID_NOT_HAPPEN, "The node belongs to another cluster."),
 
@@ -122,10 +130,13 @@ public enum ErrorCode {
     UNKNOWN_GROUP(6001, false, DID_NOT_HAPPEN, "There is no such consumer group."),
     UNKNOWN_MEMBER(6002, false, DID_NOT_HAPPEN, "The group has no such member: it left, or its session expired."),
     STALE_MEMBER_EPOCH(6003, false, DID_NOT_HAPPEN, "The member was fenced: the group has continued without it."),
-    PARTITION_NOT_OWNED(6004, false, DID_NOT_HAPPEN, "Another member of the group, or none, has the partition."),
+    PARTITION_NOT_OWNED(6004, false, DID_NOT_HAPPEN, "The partition is not assigned to this member."),
     OFFSET_BEYOND_END(6005, false, DID_NOT_HAPPEN, "The offset to commit lies beyond the end of the partition."),
     OFFSET_WOULD_GO_BACK(
-            6006, false, DID_NOT_HAPPEN, "A higher offset is committed already, and the commit is no rewind."),
+            6006,
+            false,
+            DID_NOT_HAPPEN,
+            "A higher offset is already committed, and the commit does not allow a rewind."),
     INSTANCE_ID_IN_USE(6007, false, DID_NOT_HAPPEN, "Another live member of the group has this instance id."),
     GROUP_NOT_EMPTY(6008, false, DID_NOT_HAPPEN, "The group has running members: stop them first."),
     NOTHING_TO_UNDO(6009, false, DID_NOT_HAPPEN, "No reset of the group's offsets can be undone.");

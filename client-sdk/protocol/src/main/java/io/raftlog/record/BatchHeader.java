@@ -26,13 +26,13 @@ public record BatchHeader(long baseOffset, long nextOffset, int sizeInBytes, lon
         int length = bytes.getInt(index + BatchLayout.LENGTH);
         if (length < BatchLayout.RECORDS - BatchLayout.LOG_OVERHEAD
                 || length > Integer.MAX_VALUE - BatchLayout.LOG_OVERHEAD) {
-            throw new CorruptBatchException("length field " + length + ", no batch is that short or long");
+            throw new CorruptBatchException("length field " + length + " is out of range");
         }
         long baseOffset = bytes.getLong(index + BatchLayout.BASE_OFFSET);
         int lastOffsetDelta = bytes.getInt(index + BatchLayout.LAST_OFFSET_DELTA);
         if (baseOffset < 0 || lastOffsetDelta < 0 || baseOffset > Long.MAX_VALUE - lastOffsetDelta - 1) {
             throw new CorruptBatchException("base offset " + baseOffset + " and last offset delta " + lastOffsetDelta
-                    + " are no range of offsets");
+                    + " are not a valid offset range");
         }
         return new BatchHeader(
                 baseOffset,

@@ -146,8 +146,8 @@ abstract class Compression {
     final CorruptBatchException unreadable(IOException e) {
         return new CorruptBatchException(
                 e instanceof EOFException
-                        ? "the records are a " + codec + " stream that is cut"
-                        : "the records are no " + codec + " stream: " + e.getMessage(),
+                        ? "the records are a " + codec + " stream that is truncated"
+                        : "the records are not a valid " + codec + " stream: " + e.getMessage(),
                 e);
     }
 }

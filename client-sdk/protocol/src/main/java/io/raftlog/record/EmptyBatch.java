@@ -19,7 +19,7 @@ public final class EmptyBatch {
     /** Like {@link #spanning(long, long, int)}, with the largest timestamp of the batches that are replaced. */
     public static ByteBuffer spanning(long baseOffset, long nextOffset, int leaderEpoch, long maxTimestamp) {
         if (baseOffset < 0 || nextOffset <= baseOffset || nextOffset - baseOffset - 1 > Integer.MAX_VALUE) {
-            throw new IllegalArgumentException("no batch spans offsets " + baseOffset + " to " + nextOffset);
+            throw new IllegalArgumentException("invalid batch: offsets " + baseOffset + " to " + nextOffset);
         }
         int size = BatchLayout.RECORDS;
         ByteBuffer batch = ByteBuffer.allocate(size)

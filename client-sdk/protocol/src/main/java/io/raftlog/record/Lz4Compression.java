@@ -79,7 +79,7 @@ final class Lz4Compression extends Compression {
     Decoder decoder(byte[] source, int begin, int end) {
         Source in = new Source(source, begin, end);
         if (in.int32() != MAGIC) {
-            throw new CorruptBatchException("the records are no LZ4 frame: its magic is missing");
+            throw new CorruptBatchException("the records are not a valid LZ4 frame: its magic is missing");
         }
         int descriptor = in.position;
         int flags = in.int8();
@@ -145,7 +145,8 @@ final class Lz4Compression extends Compression {
             // The library does not distinguish a malformed block from an output buffer that is too small.
             throw room < largest
                     ? target.limitExceeded()
-                    : new CorruptBatchException("an LZ4 block is malformed or gives more than " + room + " bytes", e);
+                    : new CorruptBatchException(
+                            "an LZ4 block is malformed or expands to more than " + room + " bytes", e);
         }
     }
 
@@ -181,7 +182,7 @@ final class Lz4Compression extends Compression {
         int take(int length) {
             if (length > end - position) {
                 throw new CorruptBatchException(
-                        "the LZ4 frame is cut: " + length + " bytes should follow, " + (end - position) + " do");
+                        "the LZ4 frame is truncated: " + length + " bytes expected, " + (end - position) + " left");
             }
             int at = position;
             position += length;

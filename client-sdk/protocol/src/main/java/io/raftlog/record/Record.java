@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable.
  */
-@SuppressWarnings("JavaLangClash") // An explicit import takes precedence over java.lang.Record, and "record" is the standard Kafka term.
+@SuppressWarnings("JavaLangClash") // "Record" is Kafka's term, and an import takes precedence over java.lang.
 public final class Record {
     private final ByteBuffer bytes;
     private final long offset;

@@ -53,7 +53,7 @@ public final class RecordBatch {
         ByteBuffer batch = bytes.slice();
         if (batch.limit() < HEADER_BYTES) {
             throw new CorruptBatchException(
-                    "a batch has at least " + HEADER_BYTES + " bytes, here are " + batch.limit());
+                    "a batch has at least " + HEADER_BYTES + " bytes, but this one has " + batch.limit());
         }
         byte magic = batch.get(BatchLayout.MAGIC);
         if (magic != BatchLayout.MAGIC_V2) {

@@ -81,7 +81,7 @@ public final class RecordBatchBuilder {
     public boolean tryAppend(
             long timestampMs, @Nullable ByteBuffer key, @Nullable ByteBuffer value, List<RecordHeader> headers) {
         if (built != null) {
-            throw new IllegalStateException("the batch is built, nothing can be added to it");
+            throw new IllegalStateException("the batch is already built");
         }
         if (timestampMs < RecordBatch.NO_TIMESTAMP) {
             throw new IllegalArgumentException("timestamp " + timestampMs + " is negative");
@@ -99,7 +99,7 @@ public final class RecordBatchBuilder {
             return false;
         }
         if (end > MAX_UNCOMPRESSED_BYTES) {
-            throw new IllegalArgumentException("a record of " + body + " bytes fits in no batch, which ends at "
+            throw new IllegalArgumentException("a record of " + body + " bytes exceeds the maximum batch size of "
                     + MAX_UNCOMPRESSED_BYTES + " bytes");
         }
         reserve((int) end);

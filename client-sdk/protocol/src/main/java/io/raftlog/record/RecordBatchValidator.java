@@ -105,7 +105,8 @@ public final class RecordBatchValidator {
             return invalid(size + " bytes: a batch header alone has " + RecordBatch.HEADER_BYTES);
         }
         if (bytes.get(BatchLayout.MAGIC) != BatchLayout.MAGIC_V2) {
-            return unsupported("magic " + bytes.get(BatchLayout.MAGIC) + ": only record batches of magic 2 are taken");
+            return unsupported(
+                    "magic " + bytes.get(BatchLayout.MAGIC) + ": only record batches of magic 2 are supported");
         }
         int length = bytes.getInt(BatchLayout.LENGTH);
         int following = size - BatchLayout.LOG_OVERHEAD;
@@ -123,7 +124,7 @@ public final class RecordBatchValidator {
     /** Returns a refusal if the bytes cannot be the start of a batch in any message format version, otherwise null. */
     private static @Nullable Refusal garbage(ByteBuffer bytes) {
         if (bytes.limit() >= BatchLayout.LOG_OVERHEAD && bytes.getInt(BatchLayout.LENGTH) < MIN_LENGTH) {
-            return corrupt("length field " + bytes.getInt(BatchLayout.LENGTH) + ": no batch is so short");
+            return corrupt("length field " + bytes.getInt(BatchLayout.LENGTH) + " is below the minimum");
         }
         int magic = bytes.limit() > BatchLayout.MAGIC ? bytes.get(BatchLayout.MAGIC) : 0;
         return magic < 0 || magic > BatchLayout.MAGIC_V2 ? corrupt("magic " + magic + " is not defined") : null;
@@ -167,7 +168,7 @@ public final class RecordBatchValidator {
         } catch (CodecUnavailableException e) {
             return new Invalid(new Refusal(
                     ErrorCode.UNSUPPORTED_BATCH,
-                    "the node must open the batch and cannot: " + e.getMessage(),
+                    "the node cannot decompress the batch: " + e.getMessage(),
                     CodecUnavailableException.HINT));
         }
     }
@@ -178,7 +179,7 @@ public final class RecordBatchValidator {
         }
         if (batch.count() - 1 != batch.lastOffsetDelta()) {
             return invalid("count " + batch.count() + ", last offset delta " + batch.lastOffsetDelta()
-                    + ": it must be one less");
+                    + ": the delta must be the count minus one");
         }
         return batch.isControl() ? invalid("a control batch: only a broker writes them") : null;
     }
@@ -186,7 +187,7 @@ public final class RecordBatchValidator {
     private @Nullable Refusal headerOfCopy() {
         if (batch.isTransactional() || batch.isControl()) {
             return unsupported(
-                    String.format("attributes 0x%04x: a copy is part of no transaction", batch.attributes()));
+                    String.format("attributes 0x%04x: a copied batch must not be transactional", batch.attributes()));
         }
         return batch.offsets() < 1 || batch.count() < 0 || batch.count() > batch.offsets()
                 ? invalid(batch.count() + " records do not fit into " + batch.offsets() + " offsets")
@@ -198,7 +199,7 @@ public final class RecordBatchValidator {
         return batch.producerId() < 0 || (batch.producerEpoch() >= 0 && batch.baseSequence() >= 0)
                 ? null
                 : invalid("producer id " + batch.producerId() + ", epoch " + batch.producerEpoch() + ", sequence "
-                        + batch.baseSequence() + ": with an id, the others must be set, too");
+                        + batch.baseSequence() + ": a producer id requires an epoch and a sequence");
     }
 
     private void readRecords(boolean copy) {
@@ -229,7 +230,7 @@ public final class RecordBatchValidator {
                 checkRecord(index, records.skipRest(), baseTimestamp + records.timestampDelta(), claimsAppendTime);
             }
             if (!records.atEnd()) {
-                throw new CorruptBatchException("bytes are left behind the last record");
+                throw new CorruptBatchException("bytes remain after the last record");
             }
             uncompressedBytes = records.position();
         } catch (BoundedOutput.LimitExceededException e) {

@@ -37,7 +37,7 @@ final class RecordCursor {
         this.lastOffsetDelta = batch.lastOffsetDelta();
         if (count < 0 || (count == 0 && records.limit() > 0)) {
             throw new CorruptBatchException("batch at offset " + batch.baseOffset() + ": " + records.limit()
-                    + " bytes of records, which are " + count + " by its header");
+                    + " bytes of records, but a record count of " + count);
         }
     }
 
@@ -80,11 +80,11 @@ final class RecordCursor {
         headersPosition = reader.position();
         skipHeaders(reader);
         if (reader.remaining() != 0) {
-            throw new CorruptBatchException(reader.remaining() + " bytes are left behind its last field");
+            throw new CorruptBatchException(reader.remaining() + " bytes remain after its last field");
         }
         position = end;
         if (passed == count - 1 && position != bytes.limit()) {
-            throw new CorruptBatchException((bytes.limit() - position) + " bytes are left behind the last record");
+            throw new CorruptBatchException((bytes.limit() - position) + " bytes remain after the last record");
         }
     }
 
@@ -101,7 +101,7 @@ final class RecordCursor {
     private void skipHeaders(FieldReader reader) {
         if (headerCount < 0 || headerCount > reader.remaining() / BatchLayout.MIN_RECORD_HEADER_BYTES) {
             throw new CorruptBatchException(
-                    headerCount + " headers cannot be in the " + reader.remaining() + " bytes left");
+                    headerCount + " headers do not fit into the " + reader.remaining() + " bytes left");
         }
         for (int i = 0; i < headerCount; i++) {
             int length = reader.varint();

@@ -81,7 +81,7 @@ final class RecordStream implements AutoCloseable {
         skipField();
         int headers = varint();
         if (headers < 0 || headers > rest() / BatchLayout.MIN_RECORD_HEADER_BYTES) {
-            throw new CorruptBatchException(headers + " headers cannot be in the " + rest() + " bytes left");
+            throw new CorruptBatchException(headers + " headers do not fit into the " + rest() + " bytes left");
         }
         for (int i = 0; i < headers; i++) {
             if (!skipField()) {

@@ -50,7 +50,7 @@ final class SnappyCompression extends Compression {
             };
         }
         if (begin + FRAME_HEADER_BYTES > end) {
-            throw new CorruptBatchException("the snappy frame header is cut");
+            throw new CorruptBatchException("the snappy frame header is truncated");
         }
         ByteBuffer blocks = ByteBuffer.wrap(source, begin + FRAME_HEADER_BYTES, end - begin - FRAME_HEADER_BYTES);
         if (blocks.getInt(magicEnd) < VERSION) {

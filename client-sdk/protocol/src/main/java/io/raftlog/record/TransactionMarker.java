@@ -85,6 +85,7 @@ public record TransactionMarker(boolean committed, long firstOffset, long lastSt
                         key.getShort(Short.BYTES) == COMMIT, offsets.getLong(), offsets.getLong()));
             }
         }
-        throw new CorruptBatchException("the control batch at offset " + batch.baseOffset() + " ends no transaction");
+        throw new CorruptBatchException(
+                "the control batch at offset " + batch.baseOffset() + " is not a transaction marker");
     }
 }

@@ -45,7 +45,7 @@ class NodeAddressTest {
                 "host:+1",
                 "http://host:9092"
             })
-    void anInvalidAddressIsRejectedByName(String text) {
+    void anInvalidAddressIsRejectedAndQuotedInTheError(String text) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> NodeAddress.parse(text))
                 .withMessageContaining("\"" + text + "\"");
@@ -110,11 +110,11 @@ class NodeAddressTest {
     void anInvalidIpv6AddressIsRefused(String host) {
         assertThatIllegalArgumentException()
                 .isThrownBy(new NodeAddress(host, 9401)::requireDialable)
-                .withMessageContaining("to the host \"" + host + "\": it is no IPv6 address");
+                .withMessageContaining("to the host \"" + host + "\": it is not a valid IPv6 address");
     }
 
     @Test
-    void aNameThatIsTooLongForAnyResolverIsRefusedAndNotRepeated() {
+    void anOverlongHostNameIsRefusedWithoutEchoingIt() {
         assertThatCode(new NodeAddress("x".repeat(255), 9401)::requireDialable).doesNotThrowAnyException();
         assertThatIllegalArgumentException()
                 .isThrownBy(new NodeAddress("x".repeat(256), 9401)::requireDialable)
@@ -122,7 +122,7 @@ class NodeAddressTest {
     }
 
     @Test
-    void portZeroCannotBeDialedAndItsHostMayBe() {
+    void portZeroIsNotDialableEvenIfItsHostIs() {
         NodeAddress any = new NodeAddress("localhost", 0);
 
         assertThatIllegalArgumentException()

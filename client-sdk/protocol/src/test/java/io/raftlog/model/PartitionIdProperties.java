@@ -33,14 +33,14 @@ class PartitionIdProperties {
     }
 
     @Example
-    void aTopicIdAloneNamesNoPartition() {
+    void aTopicIdIsRejectedAsAPartitionUuid() {
         UUID topic = PartitionId.toTopicId(new UUID(1, 2));
 
         assertThatIllegalArgumentException().isThrownBy(() -> PartitionId.fromUuid(topic));
     }
 
     @Example
-    void aUuidWithItsLastBitsSetIsNoTopicId() {
+    void aUuidWithItsLowBitsSetIsRejectedAsATopicId() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new PartitionId(new UUID(1, 2), 0))
                 .withMessageContaining(new UUID(1, 2).toString());

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class PeerRoutesTest {
     @Test
-    void anAddressWithADetourIsDialedThereAndAnyOtherAsItIs() {
+    void onlyAddressesWithAnOverrideAreRerouted() {
         PeerRoutes routes = PeerRoutes.parse("10.0.0.2:9501=127.0.0.1:7001, [::1]:9402=127.0.0.1:7002");
 
         assertThat(routes.to(NodeAddress.parse("10.0.0.2:9501"))).hasToString("127.0.0.1:7001");

@@ -21,7 +21,7 @@ class ByteStringsTest {
     }
 
     @Test
-    void theBufferHasAnArrayAndAllBytesAlsoOfAStringInPieces() {
+    void aConcatenatedByteStringYieldsACompleteArrayBackedBuffer() {
         ByteString whole = ByteString.copyFromUtf8("0123456789");
         ByteString pieces = ByteString.copyFrom(new byte[200]).concat(ByteString.copyFrom(new byte[300]));
 

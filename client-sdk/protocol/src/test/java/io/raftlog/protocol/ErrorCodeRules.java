@@ -34,7 +34,7 @@ class ErrorCodeRules {
     }
 
     @Test
-    void aNumberOfANewerPeerIsNoCode() {
+    void anUnknownNumberMapsToNoErrorCode() {
         assertThat(ErrorCode.ofId(0)).isEmpty();
         assertThat(ErrorCode.ofId(1999)).isEmpty();
     }

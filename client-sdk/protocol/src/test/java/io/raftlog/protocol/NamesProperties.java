@@ -19,7 +19,7 @@ class NamesProperties {
     }
 
     @Property(tries = 30)
-    void aShellReadsEachWordAsTheTextThatItStandsFor(
+    void quotedWordsRoundTripThroughAShell(
             @ForAll @Size(20)
                     List<
                                     @StringLength(max = 6)

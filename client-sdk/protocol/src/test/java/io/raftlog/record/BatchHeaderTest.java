@@ -22,7 +22,7 @@ class BatchHeaderTest {
     }
 
     @Test
-    void bytesNoBatchCanBeginWithAreRefused() {
+    void anInvalidHeaderIsRefused() {
         assertRefused(twoRecordsAt(0).put(BatchLayout.MAGIC, (byte) 1), "magic 1");
         assertRefused(twoRecordsAt(0).putInt(BatchLayout.LENGTH, 48), "length field 48");
         assertRefused(twoRecordsAt(0).putInt(BatchLayout.LENGTH, Integer.MAX_VALUE), "length field");

@@ -20,7 +20,7 @@ class CompressionCodecTest {
     }
 
     @Test
-    void undefinedIdsAreNoCodec() {
+    void undefinedCodecIdsAreUnknown() {
         assertThat(CompressionCodec.ofId(-1)).isEmpty();
         assertThat(CompressionCodec.ofId(5)).isEmpty();
     }

@@ -27,7 +27,7 @@ class DecompressionBombTest {
 
     @ParameterizedTest
     @EnumSource(value = CompressionCodec.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
-    void aBombEndsAtTheBound(CompressionCodec codec) {
+    void decompressionStopsAtTheSizeLimit(CompressionCodec codec) {
         ByteBuffer bomb = SampleBatch.of(codec, SampleRecord.ofSize(BOMB)).encode();
         RecordBatch batch = RecordBatch.of(bomb);
         assertThat(batch.compression()).isEqualTo(codec);
@@ -53,7 +53,7 @@ class DecompressionBombTest {
 
     @ParameterizedTest
     @EnumSource(value = CompressionCodec.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
-    void theValidatorRefusesABombWithoutHoldingIt(CompressionCodec codec) throws IOException {
+    void theValidatorRefusesABombWithoutBufferingIt(CompressionCodec codec) throws IOException {
         int valueBytes = RecordBatch.MAX_UNCOMPRESSED_BYTES;
         byte[] start = new byte[16];
         int at = Varints.write(start, 0, 4 + Varints.sizeOf(valueBytes) + valueBytes + 1) + 3;
@@ -78,7 +78,7 @@ class DecompressionBombTest {
 
     @ParameterizedTest
     @EnumSource(CompressionCodec.class)
-    void aBatchIsCompressedAgainWithoutHoldingItsRecords(CompressionCodec target) {
+    void aBatchIsRecompressedWithoutBufferingItsRecords(CompressionCodec target) {
         CompressionCodec source = target == CompressionCodec.ZSTD ? CompressionCodec.LZ4 : CompressionCodec.ZSTD;
         ByteBuffer bomb = SampleBatch.of(source, SampleRecord.ofSize(BOMB)).encode();
         var rules = new BatchRules(
@@ -130,7 +130,7 @@ class DecompressionBombTest {
     }
 
     @Test
-    void manyEmptyBlocksAreNoRecords() {
+    void manyEmptyBlocksYieldNoRecords() {
         ByteBuffer frame = ByteBuffer.allocate(16 + 5 * 1000)
                 .put(new byte[] {(byte) 0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0, 0, 0, 0, 1, 0, 0, 0, 1});
         while (frame.hasRemaining()) {

@@ -35,7 +35,7 @@ class FieldReaderProperties {
     }
 
     @Property
-    void noNumberIsReadFromPartOfItsBytes(@ForAll long value) {
+    void aTruncatedVarintIsCorrupt(@ForAll long value) {
         byte[] bytes = new byte[Varints.sizeOf(value)];
         Varints.write(bytes, 0, value);
 
@@ -45,7 +45,7 @@ class FieldReaderProperties {
     }
 
     @Example
-    void bitsThatDoNotFitAreNotDropped() {
+    void anOverflowingVarintIsCorrupt() {
         byte[] bits33 = {-1, -1, -1, -1, 0x1F};
         byte[] bits65 = {-1, -1, -1, -1, -1, -1, -1, -1, -1, 0x03};
 
@@ -55,7 +55,7 @@ class FieldReaderProperties {
     }
 
     @Example
-    void aLengthBelowNullIsCorrupt() {
+    void aLengthBelowMinusOneIsCorrupt() {
         FieldReader reader = reader(new byte[3]);
 
         assertThat(reader.skip(-1)).isZero();

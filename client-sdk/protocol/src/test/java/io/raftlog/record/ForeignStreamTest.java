@@ -74,7 +74,7 @@ class ForeignStreamTest {
 
     @ParameterizedTest
     @EnumSource(value = CompressionCodec.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
-    void noProperPrefixOfAStreamIsTheWhole(CompressionCodec codec) {
+    void aTruncatedStreamNeverYieldsTheCompleteRecords(CompressionCodec codec) {
         byte[] stream = compress(codec);
 
         for (int length = 0; length < stream.length; length += 1 + stream.length / 200) {
@@ -93,12 +93,12 @@ class ForeignStreamTest {
         byte[] withExtraField = Arrays.copyOf(stream, 11);
         withExtraField[3] = 4;
 
-        assertCorrupt(CompressionCodec.GZIP, Arrays.copyOf(stream, 500), "is cut");
-        assertCorrupt(CompressionCodec.GZIP, withExtraField, "is cut");
+        assertCorrupt(CompressionCodec.GZIP, Arrays.copyOf(stream, 500), "is truncated");
+        assertCorrupt(CompressionCodec.GZIP, withExtraField, "is truncated");
     }
 
     @Test
-    void bytesBehindAnLz4FrameAreCorrupt() {
+    void trailingBytesAfterAnLz4FrameAreCorrupt() {
         byte[] frame = compress(CompressionCodec.LZ4);
 
         assertCorrupt(CompressionCodec.LZ4, Arrays.copyOf(frame, frame.length + 3), "3 bytes follow");

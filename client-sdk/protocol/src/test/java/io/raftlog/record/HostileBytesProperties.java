@@ -41,7 +41,7 @@ class HostileBytesProperties {
     }
 
     @Property(tries = 20_000)
-    void changedRecordsBehindARightCrcAreNeverMoreThanCorrupt(
+    void mutatedRecordsWithAValidCrcFailOnlyAsCorrupt(
             @ForAll CompressionCodec codec, @ForAll long seed, @ForAll @IntRange(min = 1, max = 8) int changes) {
         ByteBuffer batch = Forgery.copy(SampleBatch.compressible(codec).encode());
         Random random = new Random(seed);
@@ -59,7 +59,7 @@ class HostileBytesProperties {
     }
 
     @Property(tries = 10_000)
-    void anyHeaderBehindARightCrcIsNeverMoreThanCorrupt(@ForAll CompressionCodec codec, @ForAll long seed) {
+    void aRandomHeaderWithAValidCrcFailsOnlyAsCorrupt(@ForAll CompressionCodec codec, @ForAll long seed) {
         ByteBuffer batch = Forgery.copy(SampleBatch.compressible(codec).encode());
         Random random = new Random(seed);
         for (int i = random.nextInt(6); i >= 0; i--) {
@@ -71,7 +71,7 @@ class HostileBytesProperties {
     }
 
     @Property(tries = 20_000)
-    void randomRecordsAreNeverMoreThanCorrupt(
+    void randomRecordsFailOnlyAsCorrupt(
             @ForAll CompressionCodec codec,
             @ForAll @IntRange(min = 1, max = 1000) int count,
             @ForAll byte[] records,
@@ -86,7 +86,7 @@ class HostileBytesProperties {
     }
 
     @Property(tries = 5_000)
-    void randomBytesAreNoBatches(@ForAll byte[] bytes) {
+    void randomBytesAreRefused(@ForAll byte[] bytes) {
         assertThat(Forgery.refusal(ByteBuffer.wrap(bytes), BOUND)).isPresent();
         try {
             RecordBatches.in(ByteBuffer.wrap(bytes))
@@ -126,7 +126,7 @@ class HostileBytesProperties {
         } catch (CorruptBatchException e) {
             corrupt = true;
         }
-        assertThat(refused || !corrupt).as("what cannot be read is refused").isTrue();
+        assertThat(refused || !corrupt).as("an unreadable batch is refused").isTrue();
     }
 
     private static void flip(ByteBuffer batch, int bit) {

@@ -43,7 +43,7 @@ class KafkaOracleProperties {
     }
 
     @Property(tries = 300)
-    void kafkaReadsWhatWeCompressAgain(
+    void kafkaReadsWhatWeRecompress(
             @ForAll SampleBatch sample, @ForAll CompressionCodec codec, @ForAll @IntRange(min = 1, max = 9) int level) {
         var rules = new BatchRules(
                 RecordBatch.MAX_BYTES,
@@ -74,7 +74,7 @@ class KafkaOracleProperties {
     }
 
     @Property
-    void keysGoWhereKafkaSendsThem(@ForAll byte[] key) {
+    void keysArePartitionedAsInKafka(@ForAll byte[] key) {
         assertThat(KeyPartitioner.murmur2(key)).isEqualTo(Utils.murmur2(key));
         assertThat(KeyPartitioner.partitionFor(key, 7)).isEqualTo(Utils.toPositive(Utils.murmur2(key)) % 7);
     }

@@ -86,7 +86,7 @@ class RecordBatchBuilderTest {
     }
 
     @Test
-    void aRecordThatNoBatchCanHoldIsRefusedByName() {
+    void anOversizedRecordIsRefused() {
         RecordBatchBuilder builder = new RecordBatchBuilder(CompressionCodec.NONE, 100);
 
         assertThatIllegalArgumentException()
@@ -116,7 +116,7 @@ class RecordBatchBuilderTest {
     }
 
     @Test
-    void anotherIdentityLeavesEarlierBytesAlone() {
+    void rebuildingForAnotherProducerLeavesEarlierBuffersUnchanged() {
         SampleBatch sample = SampleBatch.compressible(CompressionCodec.GZIP);
         RecordBatchBuilder builder = new RecordBatchBuilder(sample.codec(), 10_000);
         sample.records().forEach(record -> assertThat(record.appendTo(builder)).isTrue());
@@ -153,7 +153,7 @@ class RecordBatchBuilderTest {
     }
 
     @Test
-    void anIdentityIsWholeOrAbsent() {
+    void producerIdEpochAndSequenceAreAllSetOrAllAbsent() {
         RecordBatchBuilder builder = new RecordBatchBuilder(CompressionCodec.NONE, 1000);
         SampleRecord.of("a", "b").appendTo(builder);
 

@@ -81,7 +81,7 @@ class RecordBatchFilterProperties {
     }
 
     @Property(tries = 100)
-    void aBatchOfWhichAllIsKeptIsTheSameBatch(@ForAll SampleBatch sample) {
+    void keepingAllRecordsLeavesTheBatchUnchanged(@ForAll SampleBatch sample) {
         RecordBatch batch = placed(sample);
         BitSet all = new BitSet();
         all.set(0, sample.records().size());

@@ -45,7 +45,8 @@ class RecordBatchProperties {
     }
 
     @Property(tries = 100)
-    void aLeadersStampLeavesTheRestAlone(@ForAll SampleBatch sample, @ForAll long baseOffset, @ForAll int epoch) {
+    void assigningOffsetAndEpochChangesNoOtherField(
+            @ForAll SampleBatch sample, @ForAll long baseOffset, @ForAll int epoch) {
         RecordBatch sent = RecordBatch.of(sample.encode());
 
         ByteBuffer stamped = Forgery.copy(sent.buffer())

@@ -25,7 +25,7 @@ class RecordBatchTest {
     private static final int BOUND = 10_000;
 
     @Test
-    void aDeleteHorizonNeverMakesABatchLargerThanTheLargest() {
+    void aDeleteHorizonNeverPushesABatchOverTheSizeLimit() {
         var tombstone = new SampleRecord(0, ByteBuffer.allocate(RecordBatch.MAX_BYTES - 74), null, List.of());
         RecordBatch batch =
                 RecordBatch.of(SampleBatch.of(CompressionCodec.NONE, tombstone).encode());
@@ -118,7 +118,7 @@ class RecordBatchTest {
     }
 
     @Test
-    void recordsThatTheHeaderDeniesAreCorrupt() {
+    void recordsBeyondTheHeadersCountAreCorrupt() {
         RecordBatch none = RecordBatch.of(Forgery.batch(CompressionCodec.NONE, 0, new byte[] {12, 0, 0, 0, 1, 1, 0}));
         RecordBatch negative = RecordBatch.of(Forgery.batch(CompressionCodec.NONE, -3, new byte[0]));
 
@@ -127,7 +127,7 @@ class RecordBatchTest {
     }
 
     @Test
-    void timestampsByTheBrokerAreTheHeaders() {
+    void logAppendTimeIsReadFromTheHeader() {
         MemoryRecordsBuilder builder = new MemoryRecordsBuilder(
                 ByteBuffer.allocate(1000),
                 (byte) 2,
@@ -153,7 +153,7 @@ class RecordBatchTest {
 
     @ParameterizedTest
     @EnumSource(CompressionCodec.class)
-    void aBatchGetsTheTimeOfItsAppendByteForByteAsInKafka(CompressionCodec codec) {
+    void logAppendTimeIsSetByteForByteAsInKafka(CompressionCodec codec) {
         ByteBuffer sent = SampleBatch.compressible(codec).encode();
         ByteBuffer kafkas = Forgery.copy(sent);
         MemoryRecords.readableRecords(kafkas)

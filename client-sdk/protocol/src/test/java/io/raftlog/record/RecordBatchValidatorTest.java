@@ -49,7 +49,7 @@ class RecordBatchValidatorTest {
 
     @ParameterizedTest
     @CsvSource({"0, CORRUPT_BATCH", "-1, CORRUPT_BATCH", "-2147483648, CORRUPT_BATCH", "2147483647, INVALID_RECORD"})
-    void aLengthThatIsNotTheBuffersIsRefused(int length, ErrorCode code) {
+    void aLengthFieldThatDiffersFromTheBufferIsRefused(int length, ErrorCode code) {
         ByteBuffer batch = sample(CompressionCodec.NONE).putInt(BatchLayout.LENGTH, length);
 
         assertRefused(check(batch), code, "length field " + length);
@@ -69,14 +69,14 @@ class RecordBatchValidatorTest {
     @CsvSource({
         "0x05, UNSUPPORTED_BATCH, codec 5",
         "0x07, UNSUPPORTED_BATCH, codec 7",
-        "0x01, INVALID_RECORD, no gzip",
+        "0x01, INVALID_RECORD, not a valid gzip",
         "0x02, INVALID_RECORD, snappy",
-        "0x03, INVALID_RECORD, no LZ4",
-        "0x04, INVALID_RECORD, no zstd",
+        "0x03, INVALID_RECORD, not a valid LZ4",
+        "0x04, INVALID_RECORD, not a valid zstd",
         "0x20, INVALID_RECORD, control",
         "0x30, INVALID_RECORD, control",
     })
-    void attributesThatCannotBeTrueAreRefused(String bits, ErrorCode code, String message) {
+    void invalidAttributesAreRefused(String bits, ErrorCode code, String message) {
         short attributes = (short) (int) Integer.decode(bits);
 
         assertRefused(changed(b -> b.putShort(BatchLayout.ATTRIBUTES, attributes)), code, message);
@@ -84,7 +84,7 @@ class RecordBatchValidatorTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0x08, 0x40, 0x80, 0x8000})
-    void attributesThatAreNotAProducersAreCleared(int bits) {
+    void attributesThatAProducerMayNotSetAreCleared(int bits) {
         ByteBuffer batch = sample(CompressionCodec.NONE).putShort(BatchLayout.ATTRIBUTES, (short) bits);
 
         assertThat(stored(Forgery.sealed(batch), RULES).buffer()).isEqualTo(sample(CompressionCodec.NONE));
@@ -113,7 +113,7 @@ class RecordBatchValidatorTest {
 
     @ParameterizedTest
     @EnumSource(CompressionCodec.class)
-    void eachRecordAtFaultIsNamed(CompressionCodec codec) {
+    void eachInvalidRecordIsReported(CompressionCodec codec) {
         Refusal late = Refusal.of(ErrorCode.INVALID_TIMESTAMP, "late");
         var rules = new BatchRules(
                 LIMIT, LIMIT, true, false, time -> Optional.of(late).filter(it -> time > 5), Optional.empty());
@@ -140,7 +140,7 @@ class RecordBatchValidatorTest {
 
     @ParameterizedTest
     @CsvSource({"0, -1, 0", "0, 0, -1", "5, -1, -1", "5, 0, -7"})
-    void halfAProducerIdentityIsRefused(long id, short epoch, int sequence) {
+    void aProducerIdWithoutEpochOrSequenceIsRefused(long id, short epoch, int sequence) {
         assertRefused(
                 changed(b -> b.putLong(BatchLayout.PRODUCER_ID, id)
                         .putShort(BatchLayout.PRODUCER_EPOCH, epoch)
@@ -151,7 +151,7 @@ class RecordBatchValidatorTest {
 
     /** kafkajs sends zeros for epoch and sequence when it has no producer id. */
     @Test
-    void withoutAProducerIdItsEpochAndSequenceMeanNothing() {
+    void withoutAProducerIdEpochAndSequenceAreIgnored() {
         assertThat(changed(b -> b.putLong(BatchLayout.PRODUCER_ID, -1)
                         .putShort(BatchLayout.PRODUCER_EPOCH, (short) 0)
                         .putInt(BatchLayout.BASE_SEQUENCE, 0)))
@@ -171,7 +171,7 @@ class RecordBatchValidatorTest {
         ByteBuffer fewer = sample(codec).putInt(BatchLayout.COUNT, 19).putInt(BatchLayout.LAST_OFFSET_DELTA, 18);
 
         assertRefused(check(Forgery.sealed(more)), ErrorCode.INVALID_RECORD, "record 20 of 21");
-        assertRefused(check(Forgery.sealed(fewer)), ErrorCode.INVALID_RECORD, "left behind the last record");
+        assertRefused(check(Forgery.sealed(fewer)), ErrorCode.INVALID_RECORD, "remain after the last record");
     }
 
     @ParameterizedTest
@@ -189,14 +189,14 @@ class RecordBatchValidatorTest {
         "'16, 0, 0, 0, 1, 1, 2, 2, 1',  a field begins at byte 9",
         "'14, 0, 0, 0, 1, 1, 0, 9',     its fields have 6 bytes",
         "'10, 0, 0, 0, 1, 1, 0',        its length is 5",
-        "'12, 0, 0, 0, 1, 1, 0, 12',    bytes are left behind the last record",
+        "'12, 0, 0, 0, 1, 1, 0, 12',    bytes remain after the last record",
     })
     void aRecordWhoseFieldsDoNotAddUpIsRefused(String fields, String message) {
         assertRefused(check(batchOfOne(fields)), ErrorCode.INVALID_RECORD, message);
     }
 
     @Test
-    void recordsAtOneOffsetAreNumberedAgainUnlessTheyStayCompressed() {
+    void duplicateOffsetsAreRenumberedUnlessTheBatchStaysCompressed() {
         byte[] records = {12, 0, 0, 0, 1, 1, 0, 12, 0, 0, 0, 1, 1, 0};
         BoundedOutput gzip = new BoundedOutput(0, LIMIT);
         Compression.of(CompressionCodec.GZIP).compress(records, 0, records.length, gzip);
@@ -233,8 +233,8 @@ class RecordBatchValidatorTest {
     @ParameterizedTest
     @CsvSource({
         "-1, 19, -1 records do not fit",
-        "0, 19, left behind the last record",
-        "19, 19, left behind the last record",
+        "0, 19, remain after the last record",
+        "19, 19, remain after the last record",
         "21, 19, 21 records do not fit into 20 offsets",
         "1, 2147483647, offsets",
         "0, -1, 0 offsets",

@@ -17,7 +17,7 @@ class SequencesProperties {
     }
 
     @Example
-    void afterTheHighestComesZero() {
+    void theSequenceAfterTheMaximumIsZero() {
         assertThat(Sequences.next(Integer.MAX_VALUE)).isZero();
         assertThat(Sequences.isNext(Integer.MAX_VALUE, 0)).isTrue();
         assertThat(Sequences.isNext(4, 5)).isTrue();

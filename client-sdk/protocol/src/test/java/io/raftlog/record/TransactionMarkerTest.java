@@ -44,13 +44,13 @@ class TransactionMarkerTest {
     }
 
     @Test
-    void aControlBatchWithoutOurHeaderIsNoMarker() {
+    void aControlBatchWithoutTheRaftlogHeaderIsCorrupt() {
         ByteBuffer foreign = MemoryRecords.withEndTransactionMarker(
                         7, (short) 0, new EndTransactionMarker(ControlRecordType.ABORT, 0))
                 .buffer();
 
         assertThatThrownBy(() -> TransactionMarker.in(RecordBatch.of(foreign)))
                 .isInstanceOf(CorruptBatchException.class)
-                .hasMessageContaining("ends no transaction");
+                .hasMessageContaining("is not a transaction marker");
     }
 }

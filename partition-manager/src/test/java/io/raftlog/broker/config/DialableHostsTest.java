@@ -49,7 +49,7 @@ class DialableHostsTest {
         "advertised, bad host:9401, is not host:port",
         "advertised, [::1:9401, is not host:port",
         "advertised, :9401, is not host:port",
-        "advertised, [1::2::3]:9401, it is no IPv6 address",
+        "advertised, [1::2::3]:9401, it is not a valid IPv6 address",
         "advertised, host:65536, port 65536 is not in 0..65535",
         "advertised, host:0, the port is 0",
         "raft.advertised, host:0, the port is 0",

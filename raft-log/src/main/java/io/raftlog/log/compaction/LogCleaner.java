@@ -92,7 +92,7 @@ public final class LogCleaner {
 
     private void acquire(PartitionLog log, long bytes) throws CleaningStoppedException {
         if (log.isClosed() || !throttle.acquire(bytes)) {
-            throw new CleaningStoppedException("the cleaning of " + log.directory() + " was stopped");
+            throw new CleaningStoppedException("the compaction of " + log.directory() + " was stopped");
         }
     }
 

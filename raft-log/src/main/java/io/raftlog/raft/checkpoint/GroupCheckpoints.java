@@ -67,9 +67,9 @@ public final class GroupCheckpoints {
         if (first.isPresent() && first.getAsLong() > restored.getIndex() + 1) {
             throw new IOException("the Raft log of group " + group.id() + " begins with entry " + first.getAsLong()
                     + (restored.getIndex() < 0
-                            ? ", but there is no checkpoint of what came before"
+                            ? ", but there is no checkpoint of the earlier entries"
                             : ", but the checkpoint ends with entry " + restored.getIndex()
-                                    + ": those between are missing"));
+                                    + ": the entries in between are missing"));
         }
         last = restored;
         lastAttemptNanos = nowNanos;
@@ -112,7 +112,7 @@ public final class GroupCheckpoints {
                 retryNanos = purged || !machine.awaitsPurge() ? 0 : 2 * delayNanos();
             }
         } catch (IOException | UncheckedIOException e) {
-            LOG.warn("no new checkpoint of group {}; the last one ends with entry {}", group.id(), last, e);
+            LOG.warn("failed to checkpoint group {}; the last checkpoint ends with entry {}", group.id(), last, e);
         }
     }
 
@@ -147,7 +147,7 @@ public final class GroupCheckpoints {
         try {
             take();
         } catch (IOException | UncheckedIOException e) {
-            LOG.warn("no checkpoint of group {} as it closes", group.id(), e);
+            LOG.warn("failed to checkpoint group {} while closing it", group.id(), e);
         }
         closed = true;
     }

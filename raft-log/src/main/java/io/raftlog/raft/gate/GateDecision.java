@@ -80,8 +80,8 @@ final class GateDecision {
 
     private Optional<String> lostEverything() {
         for (Claim claim : claims()) {
-            return Optional.of("there is no Raft log in " + scan.directory() + ", but " + claim.by() + " knows "
-                    + claim.entry() + " of it");
+            return Optional.of("there is no Raft log in " + scan.directory() + ", but " + claim.by() + " records "
+                    + claim.entry());
         }
         return base.isNone()
                 ? lostHistory()
@@ -92,8 +92,8 @@ final class GateDecision {
         return lowerBounds.history() == ReplicaHistory.HELD_ENTRIES
                         && scan.last().isNone()
                         && base.isNone()
-                ? Optional.of("there is no entry in " + scan.directory() + ", but the cluster's metadata knows this"
-                        + " replica as one that has held entries")
+                ? Optional.of("there is no entry in " + scan.directory()
+                        + ", but the cluster's metadata shows that this" + " replica has held entries")
                 : Optional.empty();
     }
 
@@ -125,15 +125,15 @@ final class GateDecision {
             if (claim.entry().index() > end.index()) {
                 return Optional.of("the Raft log in " + scan.directory() + " ends with " + end + " ("
                         + scan.damage().map(LogDamage::toString).orElse("no damage seen") + "), but " + claim.by()
-                        + " knows " + claim.entry());
+                        + " records " + claim.entry());
             }
             if (scan.contradicts(claim.entry())) {
-                return Optional.of("the Raft log in " + scan.directory() + " has another entry than " + claim.entry()
-                        + ", which " + claim.by() + " knows");
+                return Optional.of("the Raft log in " + scan.directory() + " has an entry that conflicts with "
+                        + claim.entry() + ", which " + claim.by() + " records");
             }
         }
         return !superseded() && scan.contradicts(base)
-                ? Optional.of("the Raft log in " + scan.directory() + " has another entry than " + base
+                ? Optional.of("the Raft log in " + scan.directory() + " has an entry that conflicts with " + base
                         + ", with which the checkpoint ends")
                 : Optional.empty();
     }
@@ -156,15 +156,16 @@ final class GateDecision {
         }
         LogDamage damage = scan.damage().get();
         if (scan.end() < base.index()) {
-            return Optional.of("in " + scan.directory() + ", " + damage + "; the checkpoint includes that place");
+            return Optional.of(
+                    "in " + scan.directory() + ", " + damage + "; the damage lies before the end of the checkpoint");
         }
         if (lowerBounds.mark() instanceof DurableMarkContent.Unreadable unreadable) {
-            return Optional.of(
-                    damage + "; the durable mark cannot tell a torn end from lost entries: " + unreadable.why());
+            return Optional.of(damage + "; the durable mark cannot distinguish a torn tail from lost entries: "
+                    + unreadable.why());
         }
         return lowerBounds.mark() instanceof DurableMarkContent.Absent
                 ? Optional.of("in " + scan.directory() + ", " + damage
-                        + "; there is no durable mark to tell a torn end from lost entries")
+                        + "; there is no durable mark to distinguish a torn tail from lost entries")
                 : Optional.empty();
     }
 

@@ -157,12 +157,13 @@ final class SegmentParser {
         }
         int stray = nonZeroFrom(position);
         if (position > 0 && stray >= 0) {
-            return Optional.of("zeros as at a segment's end, but more bytes at " + stray);
+            return Optional.of("has non-zero bytes after its zero padding, at " + stray);
         }
         return name.last().isEmpty()
                 ? Optional.empty()
                 : Optional.of("ends " + (any ? "with entry " + last.index() : "without an entry")
-                        + ", its name promises entry " + name.last().getAsLong());
+                        + ", but its name says it ends with entry "
+                        + name.last().getAsLong());
     }
 
     /** Position of the first byte that is not zero; negative if there is none. */

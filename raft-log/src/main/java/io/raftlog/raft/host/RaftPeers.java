@@ -46,7 +46,7 @@ public final class RaftPeers {
                 case WRITTEN -> RemoteGroupState.WRITTEN;
             };
         } catch (IOException e) {
-            LOG.debug("no answer from node {} about group {}", node.nodeId(), groupId, e);
+            LOG.debug("no response from node {} about group {}", node.nodeId(), groupId, e);
             return RemoteGroupState.UNREACHABLE;
         }
     }

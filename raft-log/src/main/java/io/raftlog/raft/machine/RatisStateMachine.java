@@ -120,7 +120,7 @@ public class RatisStateMachine extends BaseStateMachine {
                 orHalt("release of cached entry data", this::onPeriodicCheck);
                 orHalt("checkpoint", () -> open.check(nowNanos));
             } catch (IllegalStateException closing) {
-                // orHalt returns by throwing only if the group is closing or the process is halting, so there is
+                // orHalt has already halted the process unless the group is closing, so there is
                 // nothing to handle.
             }
         }

@@ -247,7 +247,7 @@ public final class ProposalRouter {
             }
             if (System.nanoTime() - deadlineNanos >= 0) {
                 result.completeExceptionally(
-                        new TimeoutException("no leader of group " + groupId + " took the command: " + reason));
+                        new TimeoutException("no leader of group " + groupId + " accepted the command: " + reason));
                 return;
             }
             schedule(next, RETRY_BACKOFF_MS);

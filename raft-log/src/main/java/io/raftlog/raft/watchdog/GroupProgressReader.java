@@ -72,7 +72,7 @@ public record GroupProgressReader(RaftServer server, Predicate<UUID> closingExpe
 
     private static GroupProgress of(UUID group, RaftServer.Division division) {
         RaftLog log = division.getRaftLog();
-        // Read the indexes from lowest to highest, so that applied never exceeds committed, nor flushed the last index.
+        // Read the applied index before the commit index, and the flush index before the last, to keep them ordered.
         long applied = division.getInfo().getLastAppliedIndex();
         long committed = log.getLastCommittedIndex();
         long flushed = log.getFlushIndex();

@@ -46,7 +46,8 @@ public final class ElectionTimers {
             return new ElectionTimers(MethodHandles.insertArguments(update, 1, type)
                     .asType(MethodType.methodType(Optional.class, RaftServer.Division.class)));
         } catch (Throwable e) {
-            throw new IllegalStateException("this version of Ratis has no known way to reset an election timeout", e);
+            throw new IllegalStateException(
+                    "this version of Ratis is not supported: its election timer has changed", e);
         }
     }
 

@@ -33,7 +33,7 @@ public final class OpeningGroups {
         if (!opening.isEmpty()) {
             RaftGroupId group = ProtoUtils.toRaftGroupId(call.getRaftGroupId());
             if (contains(group)) {
-                throw new IOException(group + " is just being opened");
+                throw new IOException(group + " is still being opened");
             }
         }
     }

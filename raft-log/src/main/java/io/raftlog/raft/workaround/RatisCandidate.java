@@ -41,7 +41,8 @@ public final class RatisCandidate {
                     lookup.findVirtual(server, "changeToCandidate", MethodType.methodType(void.class, boolean.class))
                             .asType(MethodType.methodType(void.class, RaftServer.Division.class, boolean.class)));
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("this version of Ratis has no known way to start an election", e);
+            throw new IllegalStateException(
+                    "this version of Ratis is not supported: its way of starting elections has changed", e);
         }
     }
 

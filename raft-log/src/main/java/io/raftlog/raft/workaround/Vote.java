@@ -43,7 +43,7 @@ public record Vote(long term, String votedFor) {
         try {
             return new Vote(Long.parseLong(term), votedFor);
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("\"" + term + "\" is no term", e);
+            throw new IllegalArgumentException("\"" + term + "\" is not a valid term", e);
         }
     }
 

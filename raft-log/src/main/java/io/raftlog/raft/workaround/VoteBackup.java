@@ -29,7 +29,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
  * replica has sent no vote in the terms between. Within a term the vote in the copy never changes. A vote is sent only
  * if the copy confirms it, so at most one is sent per term (Raft, section 5.2).
  *
- * <p>The file has its final size from the beginning, so writes succeed on a full disk. Two slots of 8 KiB are written
+ * <p>The file is preallocated, so writes succeed on a full disk. Two slots of 8 KiB are written
  * in turn:
  *
  * <pre>

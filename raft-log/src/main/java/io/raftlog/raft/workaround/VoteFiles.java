@@ -95,7 +95,7 @@ public record VoteFiles(
             // configuration is present.
             return LogEntryProto.parseFrom(bytes).hasConfigurationEntry()
                     ? Part.of(Optional.of(ByteString.copyFrom(bytes)))
-                    : new Part<>(Optional.empty(), Optional.of(file + " is damaged: it names no members"));
+                    : new Part<>(Optional.empty(), Optional.of(file + " is damaged: it contains no configuration"));
         } catch (CorruptLogException e) {
             return new Part<>(Optional.empty(), Optional.of(String.valueOf(e.getMessage())));
         } catch (InvalidProtocolBufferException e) {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class KeyOffsetsTest {
     @Test
-    void itRemembersTheLatestOffsetOfEachKeyAsAMapWould() {
+    void theTableBehavesLikeAMapOfLatestOffsets() {
         KeyOffsets keys = new KeyOffsets(1_000 * KeyOffsets.BYTES_PER_SLOT);
         Map<String, Long> model = new HashMap<>();
         Random random = new Random(7);
@@ -44,7 +44,7 @@ class KeyOffsetsTest {
     }
 
     @Test
-    void afterClearItIsEmpty() {
+    void clearEmptiesTheTable() {
         KeyOffsets keys = new KeyOffsets(1_000);
         keys.put(bytes(""), 0);
         keys.clear();

@@ -61,13 +61,13 @@ class GateDecisionTest {
     void anEmptyDirectoryOfAReplicaThatHadEntriesIsQuarantined() throws IOException {
         history = ReplicaHistory.HELD_ENTRIES;
 
-        assertThat(reason(decide())).contains("metadata knows this replica");
+        assertThat(reason(decide())).contains("metadata shows that this replica");
     }
 
     @Test
     void aMissingRaftLogIsDetectedByEachOtherRecord() throws IOException {
         mark = new DurableMarkContent.At(new EntryPosition(1, 7));
-        assertThat(reason(decide())).contains("the durable mark knows entry 7 of term 1");
+        assertThat(reason(decide())).contains("the durable mark records entry 7 of term 1");
 
         mark = new DurableMarkContent.At(EntryPosition.NONE);
         stopped = Optional.of(new CleanShutdown.GroupState(new EntryPosition(1, 9), 0));
@@ -118,7 +118,7 @@ class GateDecisionTest {
         new SyntheticRaftLog(group, 0, List.of(5, 5));
         mark = new DurableMarkContent.At(new EntryPosition(1, 7));
 
-        assertThat(reason(decide())).contains("another entry than entry 7 of term 1");
+        assertThat(reason(decide())).contains("an entry that conflicts with entry 7 of term 1");
     }
 
     @Test
@@ -145,7 +145,7 @@ class GateDecisionTest {
                                 .containsExactly(new RepairStep.Delete(group.resolve("current/log_inprogress_0"))));
 
         mark = new DurableMarkContent.At(new EntryPosition(1, 51));
-        assertThat(reason(decide())).contains("ends with entry 50").contains("knows entry 51");
+        assertThat(reason(decide())).contains("ends with entry 50").contains("records entry 51");
     }
 
     @Test
@@ -154,7 +154,7 @@ class GateDecisionTest {
         tear(log, 7);
         checkpoint = new EntryPosition(2, 9);
         mark = new DurableMarkContent.At(new EntryPosition(2, 6));
-        assertThat(reason(decide())).contains("the checkpoint includes that place");
+        assertThat(reason(decide())).contains("before the end of the checkpoint");
 
         seeded = true;
         assertThat(decide())
@@ -166,15 +166,15 @@ class GateDecisionTest {
                                         new RepairStep.Delete(log.files.get(1))));
 
         mark = new DurableMarkContent.At(new EntryPosition(2, 10));
-        assertThat(reason(decide())).contains("knows entry 10");
+        assertThat(reason(decide())).contains("records entry 10");
     }
 
     @Test
-    void aSeedMayEndWithAnotherEntryThanTheRaftLogThatItReplaces() throws IOException {
+    void aSeedMayConflictWithTheRaftLogThatItReplaces() throws IOException {
         new SyntheticRaftLog(group, 0, List.of(5, 5));
         checkpoint = new EntryPosition(3, 9);
         Files.writeString(group.resolve("current/raft-meta"), "term=3\nvotedFor=n1\n");
-        assertThat(reason(decide())).contains("another entry than entry 9 of term 3");
+        assertThat(reason(decide())).contains("an entry that conflicts with entry 9 of term 3");
 
         seeded = true;
         assertThat(decide()).isInstanceOf(OpenAfterRepair.class);
@@ -189,7 +189,7 @@ class GateDecisionTest {
 
         tear(log, 7);
         mark = new DurableMarkContent.At(new EntryPosition(2, 107));
-        assertThat(reason(decide())).contains("ends with entry 106").contains("knows entry 107");
+        assertThat(reason(decide())).contains("ends with entry 106").contains("records entry 107");
     }
 
     @Test

@@ -91,7 +91,7 @@ class StartGateTest {
         start();
         assertThat(admit(ReplicaHistory.HELD_ENTRIES)).isEmpty();
 
-        assertThat(start().quarantined().get(GROUP)).contains("metadata knows this replica");
+        assertThat(start().quarantined().get(GROUP)).contains("metadata shows that this replica");
     }
 
     @Test

@@ -73,7 +73,7 @@ class VoteRepairTest {
     }
 
     @Test
-    void afterTheTermOfTheBackupNoVoteWasSent() throws IOException {
+    void aTermAfterTheBackupsIsRestoredWithoutAVote() throws IOException {
         new SyntheticRaftLog(group, 0, List.of(5, 5, 5));
         backUp(new Vote(2, "n2"));
         Files.write(VoteFiles.vote(current()), new byte[0]);
@@ -124,7 +124,7 @@ class VoteRepairTest {
         Files.write(VoteFiles.vote(current()), new byte[0]);
         mark = new DurableMarkContent.At(new EntryPosition(3, 20));
 
-        assertThat(reason(decide())).contains("knows entry 20");
+        assertThat(reason(decide())).contains("records entry 20");
     }
 
     @Test

@@ -120,7 +120,7 @@ class RaftHostTest {
     }
 
     @Test
-    void aNodeThatHasMovedIsCalledWhereItIsNow() throws Exception {
+    void aNodeThatHasMovedIsCalledAtItsNewAddress() throws Exception {
         List<RaftMember> members = LoopbackMembers.of(4);
         RaftMember here = members.get(0);
         RaftMember other = members.get(1);

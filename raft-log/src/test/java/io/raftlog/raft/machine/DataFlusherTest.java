@@ -33,7 +33,7 @@ class DataFlusherTest {
     }
 
     @Test
-    void onASlowDiskHeadersAreForcedWhileDataIs() {
+    void onASlowDiskHeadersAndDataAreForcedInParallel() {
         warmUp(5 * MILLISECOND);
 
         CompletableFuture<Void> flush = flushIn(5 * MILLISECOND);

@@ -49,7 +49,7 @@ class UnexpectedCloseTest {
     }
 
     @Test
-    void removingAGroupOrClosingTheHostIsNoReasonToHalt() throws Exception {
+    void removingAGroupOrClosingTheHostDoesNotHalt() throws Exception {
         RaftMember alone = LoopbackMembers.alone();
         RaftHost host = start(alone, (position, command) -> command.duplicate());
         host.addGroup(GROUP, List.of(alone));

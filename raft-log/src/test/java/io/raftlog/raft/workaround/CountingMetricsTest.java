@@ -10,7 +10,7 @@ class CountingMetricsTest {
     private final MetricRegistryInfo info = new MetricRegistryInfo("group", "ratis", "log", "of a test");
 
     @Test
-    void ratisFindsItAsTheOneRegistry() {
+    void ratisLoadsItAsItsOnlyMetricsBackend() {
         assertThat(MetricRegistries.global()).isInstanceOf(CountingMetrics.class);
     }
 

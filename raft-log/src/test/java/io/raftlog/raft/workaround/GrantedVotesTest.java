@@ -18,7 +18,7 @@ class GrantedVotesTest {
     private final GrantedVotes granted = new GrantedVotes();
 
     @Test
-    void oneOfTwoOthersIsAMajority() {
+    void oneVoteFromAnotherMemberIsAMajorityOfThree() {
         assertThat(granted.elect(ONE_OF_THREE, 4)).isFalse();
 
         granted.add(4, N3);

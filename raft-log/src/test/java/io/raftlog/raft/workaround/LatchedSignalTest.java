@@ -42,7 +42,7 @@ class LatchedSignalTest {
     }
 
     @Test
-    void anInterruptEndsTheWaitAndIsNoSignal() {
+    void anInterruptEndsTheWaitWithoutASignal() {
         CompletableFuture<Boolean> woken = new CompletableFuture<>();
 
         startWaiter(woken).interrupt();

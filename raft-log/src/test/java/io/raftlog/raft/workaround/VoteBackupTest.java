@@ -54,7 +54,7 @@ class VoteBackupTest {
     }
 
     @Test
-    void itNeverGrowsAndIsWrittenOnlyWhenSomethingChanged() throws IOException {
+    void theBackupNeverGrowsAndIsWrittenOnlyOnChanges() throws IOException {
         VoteBackup backup = VoteBackup.open(DISK, group);
         Path file = group.resolve(VoteBackup.FILE);
         for (int term = 1; term < 9; term++) {

@@ -36,7 +36,7 @@ enum Explanation {
     DAMAGE_FOUND_AT_START(
             "io.raftlog.raft.gate.StartGate",
             "Raft group \\S+ is quarantined: (the Raft log in \\S+ ends with entry .*|\\S+\\.log at byte \\d+: .*"
-                    + "|in \\S+, log_\\S+ at byte \\d+: .*; the checkpoint includes that place)",
+                    + "|in \\S+, log_\\S+ at byte \\d+: .*; the damage lies before the end of the checkpoint)",
             "",
             "",
             Cause.DAMAGED_FILE),
